@@ -64,7 +64,15 @@ bool FileSystem::may_defer(const Inode& inode, const metadata::AttributeChange& 
 Task<Attempt<>> FileSystem::change_inode(InodePointer inode, WriteBack::Immediate change) {
   if (parts_.options.read_only) co_return refuse(EROFS);
   if (!inode->is_directory()) {
-    CO_TRY_VOID(co_await writes_.commit_now(std::move(inode), std::move(change)));
+    // A file that is not open was named by a path, which another client may have given to a new
+    // file. After ESTALE the kernel looks that path up again. A truncation is worth a query first,
+    // since it would destroy bytes that the trash or other mounts still have.
+    const bool is_by_path = inode->status->type == metadata::FileType::kRegular &&
+                            (!inode->open || inode->open->handles == 0);
+    if (is_by_path && change.reshape) CO_TRY_VOID(co_await calls_.inspect(inode));
+    if (is_by_path && inode->status->links == 0) co_return refuse(ESTALE);
+    CO_TRY_VOID(co_await writes_.commit_now(inode, std::move(change)));
+    if (is_by_path && inode->status->links == 0) co_return refuse(ESTALE);
     co_return Attempt<>();
   }
   if (change.reshape) co_return refuse(EISDIR);

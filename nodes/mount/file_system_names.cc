@@ -158,9 +158,13 @@ Task<Outcome<Entry>> FileSystem::link(NodeNumber node, NodeNumber directory, std
   if (inode->is_directory()) co_return refuse(EPERM);
   CO_TRY_VOID(co_await writes_.drain(inode));
   CO_TRY(parent, co_await directory_to_change(directory, name));
-  CO_TRY(made, co_await change_names({parent, inode}, [&]() -> metadata::Operation {
-           return metadata::LinkEntry{parent->path_of(name), parent->file.file, inode->full_name()};
-         }));
+  auto linked = co_await change_names({parent, inode}, [&]() -> metadata::Operation {
+    return metadata::LinkEntry{parent->path_of(name), parent->file.file, inode->full_name()};
+  });
+  // Another client has removed or replaced the file. After ESTALE the kernel looks its name up
+  // again.
+  if (!linked && linked.error() == ENOENT) co_return refuse(ESTALE);
+  CO_TRY(made, std::move(linked));
   InodeTable::place(*inode, parent, std::move(name));
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(made.status), parts_.inodes.now());

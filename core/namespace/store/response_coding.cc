@@ -4,6 +4,7 @@
 #include "core/base/coding.h"
 #include "core/base/error_coding.h"
 #include "core/base/limits.h"
+#include "core/namespace/store/row_coding.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -120,7 +121,6 @@ class Reader {
 #define REPLY(type, name, field, kept) \
   if (kept != 0 && number == kept) read<type>(reply);
 #include "core/namespace/api/operations/table.def"
-#include "core/namespace/store/row_coding.h"
     return reply;
   }
   bool good() const { return !bad_ && in_.at_end(); }

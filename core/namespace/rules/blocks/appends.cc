@@ -88,6 +88,7 @@ Result<Target> make_target(const Tables& tables, const EntryContext& entry,
   out.row.state = FileState::kPublished;
   set_layout(tables, out.row, layout);
   out.row.attributes = made_by(entry.asker, without_lock(tables, operation.attributes));
+  inherit_acl(tables, out.place.parent(), EntryKind::kFile, out.row.attributes);
   out.key = versioned_place(tables, operation.path);
   if (out.key) TRY_VOID(check_new_version(tables, entry, *out.key));
   return out;

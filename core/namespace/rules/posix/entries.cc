@@ -75,12 +75,13 @@ Result<InodeChanged> create_entry(Tables& tables, const EntryContext& entry,
   TRY_VOID(to.prepare(tables, entry));
   const FileHandle file = tables.new_file(to.home(), to.name());
   FileRow row = published_row(tables, entry, to.layout(), attributes, operation.modified);
+  if (operation.type != FileType::kSymlink)
+    inherit_acl(tables, found.place.parent(), EntryKind::kFile, row.attributes);
   row.content = operation.target;
   row.posix = {.type = operation.type, .device = operation.device};
   if (operation.modified) row.posix.changed = entry.wall;
   if (to.keeps_versions()) row.posix.writer = operation.writer;
   to.link(tables, entry, file, row, row.posix.writer == 0);
-  if (tables.has_default_acl(found.place.parent())) row = *tables.file(file);
   return InodeChanged{.status = status_of(file, row),
                       .layout = write_layout(tables, found.place.parent(), &row)};
 }

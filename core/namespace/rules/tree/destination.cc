@@ -91,6 +91,9 @@ std::optional<FileRow> Destination::replaced_row(const Tables& tables) const {
 // A gateway of an earlier build sends Keep, and chooses the version id itself.
 Result<InodeAttributes> Destination::attributes(const Tables& tables, const EntryContext& entry,
                                                 InodeAttributes asked, Origin origin) {
+  origin_ = origin;
+  // A put passes on the attributes of the file that it replaces, whose bytes were others.
+  if (origin == Origin::kRequest) asked.protection.drop_capability();
   const bool of_other_file = origin == Origin::kSource;
   const bool keeps_rights = of_other_file || (origin == Origin::kRequest && !asked.mode);
   // Mutant M3005: a put of an object resets the file's owner and mode.
@@ -152,6 +155,13 @@ Result<> Destination::prepare(Tables& tables, const EntryContext& entry) {
 
 Reply Destination::link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row,
                         bool lockable) {
+  if (origin_ != Origin::kOwn && !rewritten_ && !part_ && row.posix.type != FileType::kSymlink &&
+      tables.has_default_acl(home())) {
+    // A default ACL would widen the rights of a replaced file.
+    const auto old = replaced_row(tables);
+    if (!old || !old->attributes.mode || old->posix.type != FileType::kRegular)
+      inherit_acl(tables, home(), EntryKind::kFile, row.attributes);
+  }
   ObjectChanged changed{.modified = row.modified};
   if (rewritten_) {
     link_rewritten(tables, entry, *rewritten_, file, std::move(row));
