@@ -249,6 +249,7 @@ dogfs_script_test(gateway_s3_test      tests/gateway/s3_test.py         ${progra
 dogfs_script_test(gateway_rclone_test  tests/gateway/rclone_test.py     ${program})
 dogfs_script_test(mount_test           tests/mount/mount_test.py        ${program})
 dogfs_script_test(mount_claims_test    tests/mount/outages_test.py      ${program} -k Claims)
+dogfs_script_test(mount_waiting_test   tests/mount/waiting_test.py      ${program})
 dogfs_script_test(mount_outages_test   tests/mount/outages_test.py      ${program} -k Outages)
 dogfs_script_test(rules_table_test     tests/rules/table_test.py        ${program})
 dogfs_script_test(system_changes_test  tests/cmake/system_changes_test.py)

@@ -10,6 +10,7 @@ import unittest
 
 from changes_elsewhere import ChangesElsewhere  # noqa: F401
 from commands import Commands  # noqa: F401
+from kernel_model import KernelModel  # noqa: F401
 from other_tools import Disasters, OtherTools  # noqa: F401
 from programs import Programs  # noqa: F401
 from rights import Rights  # noqa: F401

@@ -88,10 +88,10 @@ class Outages(MountCase):
 
         for server in ("chunk-1", "chunk-2", "chunk-3"):
             self.cluster.dogfs("cluster", "kill", server)
-        file = os.open(place / "lost", os.O_WRONLY | os.O_CREAT)
+        file = os.open(place / "late", os.O_WRONLY | os.O_CREAT)
         os.write(file, bytes(MIB))
         self.assertRaises(OSError, os.close, file)
-        self.assertEqual((place / "lost").stat().st_size, 0)
+        self.assertEqual((self.b / "late").stat().st_size, 0)
 
         dirty = os.open(other.directory / "dirty", os.O_WRONLY | os.O_CREAT)
         os.write(dirty, bytes(MIB))
@@ -104,8 +104,9 @@ class Outages(MountCase):
 
         self.cluster.dogfs("cluster", "up", "--dir", self.cluster.directory)
         self.cluster.dogfs("status", "--wait", "healthy")
-        (place / "lost").write_bytes(b"again" * MIB)
-        self.assertEqual((self.b / "lost").read_bytes(), b"again" * MIB)
+        eventually(lambda: (self.b / "late").stat().st_size == MIB, "the write that has waited")
+        (place / "late").write_bytes(b"again" * MIB)
+        self.assertEqual((self.b / "late").read_bytes(), b"again" * MIB)
         self.assertEqual((self.b / "kept").read_bytes(), b"kept" * MIB)
 
         self.cluster.dogfs("cluster", "down", "--dir", self.cluster.directory)

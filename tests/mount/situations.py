@@ -260,8 +260,10 @@ class Situations(MountCase):
         mount.signal(signal.SIGKILL)
         mount.signal(signal.SIGCONT, "dogfs")
         eventually(lambda: mount.process() not in (0, worker), "another worker")
-        self.assert_errno(errno.EIO, os.fsync, lost)
-        self.assert_errno(errno.EIO, os.close, lost)
+        if (self.b / "d/f").read_text() == "kept":  # else the kill came after the commit
+            self.assert_errno(errno.EIO, os.fsync, lost)
+            os.pwrite(lost, b"anew", 0)
+            os.close(lost)
         with open(os.open("f", os.O_RDONLY, dir_fd=directory)) as file:
             self.assertEqual(file.read(), (self.b / "d/f").read_text())
         self.assertEqual(mount.metric("restarts_total"), 1)

@@ -201,6 +201,7 @@ struct Mounts {
   Duration until = 55s;
   Duration timeout = 10s;  // of a mount, for one operation of the cluster
   bool trash = false;      // the cluster has one
+  bool hard = false;       // calls wait for the cluster, and ignore the timeout
   bool operator==(const Mounts&) const = default;
 };
 

@@ -461,7 +461,7 @@ TEST_CASE("every member that the schema describes is read") {
     "name": "mounts", "workload": [], "faults": [], "until": "70s",
     "cluster": {"metadata": 3, "chunk": 3, "policy": "rs-2-1", "claim_silence": "7s"},
     "mounts": {"clients": 3, "at_once": 5, "think": "70ms", "until": "17s", "timeout": "7s",
-               "trash": true}})");
+               "hard": true, "trash": true}})");
   strike_out(mounted, schema, schema, left);
   json shared = mounted;
   shared.erase("mounts");

@@ -160,6 +160,7 @@ void load_members(Fields field, Mounts& load) {
   field("until", load.until);
   field("timeout", load.timeout);
   field("trash", load.trash);
+  field("hard", load.hard);
   load.think = std::max<Duration>(load.think, 1ms);
 }
 

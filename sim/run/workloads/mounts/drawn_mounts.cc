@@ -93,6 +93,9 @@ void draw_mounts(uint64_t seed, Scenario& scenario) {
     shape.deletion_grace = draw_milliseconds(random, 2000, 5000);
     shape.compact_after = draw_milliseconds(random, 1000, 3000);
   }
+  // A hard mount would wait for ever for servers or blocks that are gone.
+  scenario.mounts.hard =
+      random.fork("hard").chance(1, 3) && scenario.lasting.empty() && scenario.expect.durable;
   draw_mount_faults(random.fork("faults"), scenario);
   draw_partial_mount_faults(random.fork("partial faults"), scenario);
 }

@@ -14,6 +14,7 @@
 #include "sim/run/workloads/mounts/drawn_mounts.h"
 #include "sim/run/workloads/mounts/mount_mutants.h"
 #include "sim/run/workloads/mounts/programs.h"
+#include "sim/run/workloads/mounts/sole_writer.h"
 #include "sim/run/workloads/mounts/visitor.h"
 #include "sim/run/workloads/objects/object_calls.h"
 #include "sim/world/disk_image.h"
@@ -247,6 +248,7 @@ Task<> MountLoad::mount_main(Env& env, uint32_t number) {
   } else if (is_users_mount(number)) {
     options.asker = {.user = kMountUser};
   }
+  if (load_.hard) options.operation_limit = mount::kEndlessWait;
   co_await with_client(env, std::move(options),
                        [&](nodes::Client& client) { return keep_mounted(env, client, number); });
   running_.erase(hosts_[number]);
@@ -256,13 +258,22 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
   mount::MountOptions options = shared_mount(scenario_);
   options.shared = !is_users_mount(number);
   options.uid = options.gid = options.shared ? 0 : kMountUserId;
+  options.hard = load_.hard;
   options.trash = env.random().chance(2, 3);
   // A mount with little memory seals its batches early, and never uploads.
   if (env.random().chance(1, 4)) options.memory_bytes = 256 << 10;
   while (!is_over()) {
-    posix::MeasuredKernel kernel(env, client, options);
+    posix::MeasuredKernel kernel(env, client, options,
+                                 {.hides_threads = env.random().chance(1, 4)});
     kernel.report_to(run_.operations, machines_, hosts_[number]);
-    const auto served = co_await kernel.serve([&] { return run_processes(env, kernel, number); });
+    const auto served = co_await kernel.serve([&] {
+      return nursery(env, [&](Nursery& children) {
+        children.spawn(run_processes(env, kernel, number));
+        children.spawn(posix::run_sole_writer(env, client, options, scenario_, *record_,
+                                              [this] { return is_over(); }));
+        return children.join();
+      });
+    });
     if (served) co_return;
     env.log().info("not mounted: {}", served.error());
     co_await env.sleep(kMountPause);
@@ -404,6 +415,13 @@ constexpr Floor kMountFloors[] = {
     {"mount_writes_inline", 3'000},
     {"mount_writes_packed", 10'000},
     {"mount_writes_uploaded", 100},
+    {"mount_seeks", 500},
+    {"mount_diaries", 500},
+    {"mount_diaries_followed", 1'000},
+    {"mount_writes_lost_in_crashes", 100},
+    {"mount_mapped_writes", 100},
+    {"mount_saves_counted", 100},
+    {"mount_hard_programs", 100},
     {"mount_holes", 700},
     {"mount_truncations", 400},
     {"mount_merges", 400},

@@ -74,6 +74,7 @@ class Programs {
   SystemCall<> read_any_table();
   SystemCall<> read_range(Table* table, Descriptor file, Instant opening,
                           metadata::FileRange range);
+  SystemCall<> seek_in(Table* table, Descriptor file, Instant opening, uint64_t offset);
   SystemCall<> copy_table();
   SystemCall<> copy_from(Table* table, Descriptor source, Instant opening);
   SystemCall<> read_copy(Copy copy);

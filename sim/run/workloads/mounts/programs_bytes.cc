@@ -58,6 +58,7 @@ SystemCall<> Programs::edit_once(Table* table, Descriptor file, Instant opening)
     count("mount_large_writes");
     range = {random_.below(table->size - kUploadedBytes), kUploadedBytes};
   }
+  if (step >= 84 && step < 87) co_return co_await seek_in(table, file, opening, range.offset);
   if (step >= 90) co_return co_await sync(file);
   if (step >= 87) co_await rest(kLongRest);
   const Buffer bytes = record_.new_bytes(*table, range.length);
@@ -88,6 +89,25 @@ SystemCall<> Programs::read_range(Table* table, Descriptor file, Instant opening
   table->model.read_length(times, stat.length);
   table->model.read({times, range.offset, std::move(bytes)});
   count("mount_reads");
+  co_return mount::Outcome<>();
+}
+
+// As cp(1), which copies zeros for a hole. So the model judges each hole as a read of zeros.
+SystemCall<> Programs::seek_in(Table* table, Descriptor file, Instant opening, uint64_t offset) {
+  const bool to_data = random_.chance(1, 2);
+  ReadTimes times = begin_read(opening);
+  const auto found = co_await kernel_.seek(file, offset, to_data);
+  if (!found && found.error() != ENXIO) co_return std::unexpected(found.error());
+  times.ended = record_.now();
+  const uint64_t end = found.value_or(table->size);
+  if (end < offset || end > table->size)
+    record_.violations.add(Oracle::kPosixModel, "lseek from {} in {} gives {}", offset,
+                           table->path(), end);
+  else if (found && !to_data)
+    table->model.read({times, end, std::string(1, '\0')});
+  else
+    table->model.read({times, offset, std::string(end - offset, '\0')});
+  count("mount_seeks");
   co_return mount::Outcome<>();
 }
 
