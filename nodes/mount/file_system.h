@@ -121,6 +121,7 @@ class FileSystem {
   Task<> drain_last(InodePointer inode);
   Task<InodePointer> recall_directory(InodeId id);
   Task<> recall_file(HandleRecord record);
+  Task<Attempt<>> renew_status(InodePointer inode);
   bool knows_owners(const Inode& inode) const;
   // Precedes stat_of(), which otherwise may show nobody as the owner, valid for no time.
   Task<Attempt<>> learn_owners(InodePointer inode);

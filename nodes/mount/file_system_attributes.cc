@@ -16,14 +16,18 @@ constexpr uint64_t kEntriesShown = uint64_t{1} << 32;
 }  // namespace
 
 // An inode that this mount has removed may be gone, and still be open as a directory or by O_PATH.
+Task<Attempt<>> FileSystem::renew_status(InodePointer inode) {
+  if (parts_.inodes.is_fresh(*inode)) co_return Attempt<>();
+  const auto found = co_await calls_.inspect(inode);
+  if (!found && (!found.error().is(metadata::Obstacle::kStale) || !inode->removed))
+    co_return refuse(found.error());
+  co_return Attempt<>();
+}
+
 Task<Outcome<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle) {
   if (handle != 0 && !descriptions_.contains(handle)) co_return refuse(EBADF);
   CO_TRY(inode, parts_.inodes.held(node));
-  if (!parts_.inodes.is_fresh(*inode)) {
-    const auto found = co_await calls_.inspect(inode);
-    if (!found && (!found.error().is(metadata::Obstacle::kStale) || !inode->removed))
-      co_return refuse(found.error());
-  }
+  CO_TRY_VOID(co_await renew_status(inode));
   CO_TRY_VOID(co_await learn_owners(inode));
   co_await pages_.uncover_growth(inode);
   co_return handle != 0 ? PageCache::for_kernel(*inode, stat_of(*inode))

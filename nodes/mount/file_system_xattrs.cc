@@ -47,15 +47,16 @@ bool FileSystem::lacks_xattr(NodeNumber node, std::string_view name) const {
 }
 
 Task<Attempt<std::string>> FileSystem::get_protection(InodePointer inode, std::string name) {
-  CO_TRY(shown, co_await stat(parts_.inodes.number_of(*inode)));
+  CO_TRY_VOID(co_await renew_status(inode));
   const metadata::Protection& protection = inode->status->protection;
   if (!is_acl_name(name)) {
     const std::string* value = protection.find_security(name.substr(kSecurityNamespace.size()));
     if (value == nullptr) co_return refuse(ENODATA);
     co_return *value;
   }
-  metadata::PosixAcl acl =
-      name == kAccessAclName ? complete_acl(protection.acl, shown.mode) : protection.default_acl;
+  metadata::PosixAcl acl = name == kAccessAclName
+                               ? complete_acl(protection.acl, stat_of(*inode).mode)
+                               : protection.default_acl;
   if (acl.empty()) co_return refuse(ENODATA);
   co_return co_await acl_to_xattr(owners_, std::move(acl));
 }
