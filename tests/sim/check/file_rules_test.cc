@@ -3,9 +3,9 @@
 #include <string>
 #include <utility>
 
-#include <doctest/doctest.h>
-
 #include "sim/check/mixed/oracles.h"
+
+#include "tests/doctest.h"
 
 namespace dogfs::sim::mixed {
 namespace {

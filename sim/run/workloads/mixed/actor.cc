@@ -176,7 +176,7 @@ Task<> Actor::look(Action action, std::string path) {
   const Step* opening = co_await perform({.action = Action::kOpen, .path = path});
   if (!opening->is_done()) co_return;
   co_await perform({.action = action, .path = path, .handle = opening->number});
-  co_await interface_->close(*opening);
+  co_await interface_->close(opening);
 }
 
 Task<> Actor::use_version(Action action) {
@@ -219,7 +219,7 @@ Task<> Actor::link() {
   if (!opening->is_done()) co_return;
   const Step* made = co_await perform(
       {.action = Action::kLink, .path = path, .source = source, .origin = opening->number});
-  co_await interface_->close(*opening);
+  co_await interface_->close(opening);
   if (made->is_done() && random_.chance(1, 2))
     co_await perform({.action = Action::kRemove, .path = source});
 }
@@ -231,7 +231,7 @@ Task<> Actor::write_file(Action action, std::string path) {
   bool works = co_await change_open_file(action, opening);
   while (works && random_.chance(1, 3)) works = co_await change_open_file(Action::kWrite, opening);
   if (!works || held_.size() == kHeldFilesMax || random_.chance(1, 2))
-    co_return co_await interface_->close(*opening);
+    co_return co_await interface_->close(opening);
   held_.push_back(
       {workspace_, opening, workspaces_.now() + std::chrono::milliseconds(random_.below(4000))});
 }
@@ -256,7 +256,7 @@ Task<bool> Actor::change_open_file(Action action, const Step* opening) {
   if ((step.action == Action::kWrite || source != nullptr) && random_.chance(1, 2))
     step.offset = random_.below(kNewRecordsMax);
   const bool done = (co_await perform(std::move(step)))->is_done();
-  if (source != nullptr) co_await interface_->close(*source);
+  if (source != nullptr) co_await interface_->close(source);
   if (!done) co_await close_files();
   co_return done;
 }
@@ -267,7 +267,7 @@ Task<> Actor::use_held_file() {
   workspace_ = file.workspace;
   if (workspaces_.now() >= file.until) {
     held_.pop_back();
-    co_return co_await interface_->close(*file.opening);
+    co_return co_await interface_->close(file.opening);
   }
   if (!random_.chance(1, 4)) co_return;
   if (co_await change_open_file(Action::kWrite, file.opening))
@@ -275,7 +275,7 @@ Task<> Actor::use_held_file() {
 }
 
 Task<> Actor::close_files() {
-  for (const HeldFile& file : std::exchange(held_, {})) co_await interface_->close(*file.opening);
+  for (const HeldFile& file : std::exchange(held_, {})) co_await interface_->close(file.opening);
 }
 
 Task<> Actor::insist(Step step) {

@@ -63,7 +63,7 @@ class GatewayInterface final : public Interface {
  public:
   GatewayInterface(Env& env, Address gateway) : env_(env), gateway_(std::move(gateway)) {}
 
-  Task<> perform(const Workspace& workspace, Step& step) override {
+  Task<> perform(Workspace& workspace, Step& step) override {
     // A kept connection may have broken long ago, which would make the outcome unknown.
     GatewayConnection connection(env_, gateway_);
     const auto answer =

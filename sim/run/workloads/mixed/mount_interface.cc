@@ -35,7 +35,7 @@ class MountInterface final : public Interface {
  public:
   explicit MountInterface(posix::Kernel& kernel) : kernel_(kernel) {}
 
-  Task<> perform(const Workspace& workspace, Step& step) override {
+  Task<> perform(Workspace& workspace, Step& step) override {
     // The error of an fsync may belong to an earlier write whose bytes the mount had kept.
     const bool has_backlog = std::ranges::any_of(workspace.journal.steps, [&](const Step& other) {
       return other.number < step.number && other.client == step.client && other.is_open();
@@ -47,14 +47,14 @@ class MountInterface final : public Interface {
     step.error = fmt::format("errno {}", done.error());
   }
 
-  Task<> close(const Step& opening) override {
-    if (const auto file = open_.extract(&opening))
+  Task<> close(const Step* opening) override {
+    if (const auto file = open_.extract(opening->began))
       std::ignore = co_await kernel_.close(file.mapped());
   }
 
  private:
   const posix::Descriptor& opened_by(const Workspace& workspace, size_t step) const {
-    return open_.at(&workspace.journal.steps[step]);
+    return open_.at(workspace.journal.steps[step].began);
   }
 
   posix::SystemCall<posix::Node> directory_above(std::string path) {
@@ -62,7 +62,7 @@ class MountInterface final : public Interface {
     co_return co_await kernel_.look_up(top, last_name_in(directory_of(path)));
   }
 
-  posix::SystemCall<> on_name(const Workspace& workspace, const Step& step) {
+  posix::SystemCall<> on_name(Workspace& workspace, Step& step) {
     CO_TRY(directory, co_await directory_above(step.path));
     const std::string name = last_name_in(step.path);
     if (step.action == Action::kRemove) co_return co_await kernel_.remove(directory, name, false);
@@ -78,11 +78,11 @@ class MountInterface final : public Interface {
         .mode = {.reads = true, .writes = writes, .appends = step.appends},
         .creates = writes};
     CO_TRY(file, co_await kernel_.open(directory, name, request));
-    open_.emplace(&step, file);
+    open_.emplace(step.began, file);
     co_return mount::Outcome<>();
   }
 
-  posix::SystemCall<> on_file(const Workspace& workspace, Step& step) {
+  posix::SystemCall<> on_file(Workspace& workspace, Step& step) {
     const posix::Descriptor file = opened_by(workspace, *step.handle);
     if (step.changes()) {
       CO_TRY_VOID(co_await change(workspace, file, step));
@@ -99,7 +99,7 @@ class MountInterface final : public Interface {
     co_return mount::Outcome<>();
   }
 
-  posix::SystemCall<> change(const Workspace& workspace, posix::Descriptor file, Step& step) {
+  posix::SystemCall<> change(Workspace& workspace, posix::Descriptor file, Step& step) {
     const uint64_t unit = workspace.journal.record_bytes;
     const metadata::FileRange range{step.offset * unit, step.count * unit};
     if (step.action == Action::kChmod)
@@ -114,7 +114,7 @@ class MountInterface final : public Interface {
   }
 
   posix::Kernel& kernel_;
-  std::map<const Step*, posix::Descriptor> open_;  // never iterated, so addresses decide nothing
+  std::map<Instant, posix::Descriptor> open_;  // by Step::began, which is unique in a run
 };
 
 }  // namespace

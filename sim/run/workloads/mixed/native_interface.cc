@@ -31,14 +31,14 @@ class NativeInterface final : public Interface {
  public:
   explicit NativeInterface(nodes::Client& client) : client_(client) {}
 
-  Task<> perform(const Workspace& workspace, Step& step) override {
+  Task<> perform(Workspace& workspace, Step& step) override {
     const auto done = co_await (step.changes() ? change(workspace, step) : look(workspace, step));
     step.ending = done ? Ending::kDone : ending_of_error(done.error());
     if (!done) step.error = done.error().message;
   }
 
  private:
-  Task<Result<void>> look(const Workspace& workspace, Step& step) {
+  Task<Result<void>> look(Workspace& workspace, Step& step) {
     if (step.action == Action::kRead) {
       nodes::MemorySink sink;
       CO_TRY_VOID(co_await client_.get(step.path, sink, {}));
@@ -52,7 +52,7 @@ class NativeInterface final : public Interface {
     co_return Result<void>();
   }
 
-  Task<Result<void>> change(const Workspace& workspace, const Step& step) {
+  Task<Result<void>> change(Workspace& workspace, Step& step) {
     const Buffer bytes = workspace.encode(step.records);
     nodes::MemorySource source(bytes);
     switch (step.action) {
