@@ -108,7 +108,9 @@ Task<Attempt<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::st
   CO_TRY_VOID(co_await check_keeps_protection(inode));
   CO_TRY(acl, co_await acl_from_xattr(owners_, std::move(value)));
   if (is_default && !inode->is_directory()) co_return acl.empty() ? Attempt<>() : refuse(EACCES);
-  CO_TRY(shown, co_await stat(parts_.inodes.number_of(*inode)));
+  CO_TRY_VOID(co_await renew_status(inode));
+  CO_TRY_VOID(co_await learn_owners(inode));
+  const Stat shown = stat_of(*inode);
   metadata::ProtectionChange change;
   (is_default ? change.default_acl : change.acl) = acl;
   if (is_default || acl.empty())

@@ -5,7 +5,6 @@
 // parentheses or braces, so that unused slots take no memory.
 
 #include <array>
-#include <atomic>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +15,7 @@
 
 namespace dogfs::mount {
 
+// Its stores are volatile, so that they reach the memory in the order of the code.
 template <class Record, uint32_t kSlots>
 class SlotTable {
  public:
@@ -26,20 +26,18 @@ class SlotTable {
     const uint32_t slot = first_free_ != kSlots ? first_free_ : used_;
     if (slot != used_) first_free_ = slots_[slot].next_free;
     set(slot, record);
-    std::atomic_signal_fence(std::memory_order_seq_cst);
     slots_[slot].next_free = kTaken;
-    std::atomic_signal_fence(std::memory_order_seq_cst);
-    if (slot == used_) ++used_;
+    if (slot == used_) used_ = slot + 1;
     return slot;
   }
   // A kill can leave some members old and others new.
   void set(uint32_t slot, const Record& record) {
-    slots_[slot].bytes = std::bit_cast<Bytes>(record);
+    volatile std::byte* next = slots_[slot].bytes.data();
+    for (const std::byte byte : std::bit_cast<Bytes>(record)) *next++ = byte;
   }
   Record get(uint32_t slot) const { return std::bit_cast<Record>(slots_[slot].bytes); }
   void remove(uint32_t slot) {
     slots_[slot].next_free = first_free_;
-    std::atomic_signal_fence(std::memory_order_seq_cst);
     first_free_ = slot;
   }
   // Calls `visit(slot, record)` for each record.
@@ -52,12 +50,12 @@ class SlotTable {
   using Bytes = std::array<std::byte, sizeof(Record)>;
   static constexpr uint32_t kTaken = UINT32_MAX;
   struct Place {
-    uint32_t next_free;
+    volatile uint32_t next_free;
     Bytes bytes;
   };
 
-  uint32_t used_ = 0;  // later slots are not initialised
-  uint32_t first_free_ = kSlots;
+  volatile uint32_t used_ = 0;  // later slots are not initialised
+  volatile uint32_t first_free_ = kSlots;
   std::array<Place, kSlots> slots_;
 };
 

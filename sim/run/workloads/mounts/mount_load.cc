@@ -269,7 +269,7 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
     const auto served = co_await kernel.serve([&] {
       return nursery(env, [&](Nursery& children) {
         children.spawn(run_processes(env, kernel, number));
-        children.spawn(posix::run_sole_writer(env, client, options, scenario_, *record_,
+        children.spawn(posix::run_sole_writer(env, client, options, &scenario_, *record_,
                                               [this] { return is_over(); }));
         return children.join();
       });

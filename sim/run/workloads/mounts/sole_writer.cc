@@ -197,10 +197,10 @@ class SoleWriter {
 }  // namespace
 
 Task<> run_sole_writer(Env& env, nodes::Client& client, mount::MountOptions options,
-                       const Scenario& scenario, MountRecord& record,
+                       const Scenario* scenario, MountRecord& record,
                        std::function<bool()> is_over) {
   Kernel kernel(env, client, std::move(options), {.maps_direct_files = env.random().chance(1, 2)});
-  SoleWriter writer(env, client, kernel, scenario, record, is_over);
+  SoleWriter writer(env, client, kernel, *scenario, record, is_over);
   while (!is_over() && !co_await kernel.serve([&writer] { return writer.run(); }))
     co_await env.sleep(1s);
 }

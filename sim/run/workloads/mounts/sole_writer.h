@@ -13,7 +13,7 @@ namespace dogfs::sim::posix {
 
 // Mounts, runs programs until `is_over`, and unmounts.
 Task<> run_sole_writer(Env& env, nodes::Client& client, mount::MountOptions options,
-                       const Scenario& scenario, MountRecord& record,
+                       const Scenario* scenario, MountRecord& record,
                        std::function<bool()> is_over);
 
 }  // namespace dogfs::sim::posix
