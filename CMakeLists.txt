@@ -247,6 +247,7 @@ dogfs_script_test(reference_test       tests/process/reference_test.py  ${progra
 dogfs_script_test(rest_test            tests/gateway/rest_test.py       ${program})
 dogfs_script_test(gateway_s3_test      tests/gateway/s3_test.py         ${program})
 dogfs_script_test(gateway_rclone_test  tests/gateway/rclone_test.py     ${program})
+dogfs_script_test(units_test           tests/process/units_test.py      ${program})
 dogfs_script_test(mount_test           tests/mount/mount_test.py        ${program})
 dogfs_script_test(mount_claims_test    tests/mount/outages_test.py      ${program} -k Claims)
 dogfs_script_test(mount_waiting_test   tests/mount/waiting_test.py      ${program})

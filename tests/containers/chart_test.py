@@ -9,6 +9,7 @@ import collections
 import concurrent.futures
 import json
 import os
+import re
 import shutil
 import signal
 import time
@@ -105,6 +106,8 @@ class Chart(unittest.TestCase):
         hung = self.pods[CHUNKS[-1]]
         hung.due, hung.probing = float("inf"), None
         os.kill(hung.container.pid, signal.SIGSTOP)
+        (spec,) = hung.spec["containers"]
+        self.assertFalse(hung.passes(hung.container, spec, spec["livenessProbe"]))
 
         def check_alone(pod):
             self.stopped.append(pod.name)
@@ -122,7 +125,7 @@ class Chart(unittest.TestCase):
 
     def test_3_a_broken_upgrade_halts_at_its_first_pod_and_is_rolled_back(self):
         job = self.release("upgrade", "dogfs", CHART, "--reuse-values",
-                           "--set", "chunk.env.DOGFS_LOG_LEVEL=loud")
+                           "--set", "chunk.env.DOGFS_LOG_LEVEL=loud,chunk.maxUnavailable=1")
         self.wait("the halt", lambda: "dogfs-chunk-1 is not ready" in job.output())
         self.assertEqual(self.stopped_servers(), ["dogfs-chunk-1"])
         status, refusal = self.api.exchange(
@@ -153,10 +156,12 @@ class Chart(unittest.TestCase):
         self.api.helm("lint", "--strict", CHART)
         rendered = self.api.helm("template", "a-" * 26 + "z", CHART, "--set", ",".join([
             "existingSecret=mine", "gateway.tlsSecret=tls", "failureDomain=zone", "meta.replicas=5",
-            "podsHaveZoneLabel=true",
+            "podsHaveZoneLabel=true", "meta.priorityClassName=high", "chunk.podAnnotations.a=b",
             "antiAffinity=required", "chunk.storageClass=fast", "image.pullSecrets={pull}",
             "chunk.env.DOGFS_REPAIR_MIB=100", "podSecurityContext.runAsUser=null",
             "listenHost=[::]"]))
+        self.assertIn('priorityClassName: "high"', rendered)
+        self.assertIn('annotations: {"a":"b"}', rendered)
         self.api.kubectl("apply", "--dry-run=server", "--filename=-", text=rendered)
         with self.assertRaisesRegex(AssertionError, "violate PodSecurity"):
             self.api.kubectl("apply", "--dry-run=server", "--filename=-",
@@ -168,6 +173,12 @@ class Chart(unittest.TestCase):
             done = self.api.tool("helm", "template", "x", CHART, "--set", value)
             self.assertEqual(done.returncode, 1)
             self.assertIn(complaint, done.stderr)
+
+    def test_a_drain_may_evict_the_chunk_pods_of_a_node_while_files_stay_readable(self):
+        for value, pods in (("policy=rs-4-2", 2), ("chunk.replicas=12", 2), ("policy=rep-2", 1),
+                            ("antiAffinity=required", 1)):
+            rendered = self.api.helm("template", "x", CHART, "--set", value)
+            self.assertEqual(re.findall(r"maxUnavailable: (.*)", rendered), ["1", str(pods), "1"])
 
     def test_the_parts_of_the_campaigns_job_cover_all_seeds(self):
         job = json.loads(self.api.kubectl("create", "--dry-run=server", "--output=json",

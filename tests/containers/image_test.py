@@ -138,6 +138,12 @@ class SingleContainer(unittest.TestCase):
         self.assertRegex(refused.log, "DOGFS_SECRET_KEY.*32")
         self.start(variables=OWN_KEY)
 
+    def test_a_port_that_only_the_health_check_would_use_is_refused(self):
+        refused = self.launch(variables={"DOGFS_LISTEN": "0.0.0.0:9100"})
+        self.assertEqual(refused.wait(), 2)
+        self.assertRegex(refused.log, "DOGFS_LISTEN.*--gateway-port")
+        self.start(variables={"DOGFS_LISTEN": "0.0.0.0:9000"})
+
     def test_the_root_of_a_new_file_system_takes_a_cluster(self):
         (self.volume / "lost+found").mkdir(mode=0o700)
         self.image.settings["Cmd"] = [word.replace("/data/cluster", "/data")

@@ -78,7 +78,8 @@ class Guest:
         (initrd,) = self.system.glob("boot/initrd.img-*")
         return [
             "qemu-system-x86_64", "-nodefaults", "-nic", "none", "-display", "none", "-no-reboot",
-            "-accel", "tcg", "-icount", "shift=0", "-rtc", "clock=vm", "-cpu", "Westmere", "-m", "2G",
+            "-accel", "tcg", "-icount", "shift=0", "-rtc", "clock=vm", "-m", "2G",
+            "-cpu", "Westmere,+rdrand",
             "-drive", f"file={self.place}/disk,format=raw,if=virtio,cache=unsafe",
             "-serial", f"file:{self.place}/console", "-serial", "stdio",
             "-kernel", str(kernel), "-initrd", str(initrd), "-append",

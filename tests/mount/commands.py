@@ -39,7 +39,8 @@ class Commands(MountCase):
         mount.directory = mount.directory.rename(self.cluster.place / "with space,comma")
         mount.start("--path", self.path + "/x,allow_other y")
         self.assertNotIn("allow_other", shell("findmnt -no OPTIONS .", mount.directory))
-        self.assert_errno(errno.EILSEQ, os.mkdir, bytes(mount.directory) + b"/\xff")
+        self.assert_errno(errno.ENAMETOOLONG, os.mkdir,
+                          bytes(mount.directory) + b"/" + b"\xff" * 184)
         (self.cluster.place / "link").symlink_to(mount.directory)
         self.cluster.dogfs("unmount", "link/")
         self.assertFalse(is_mounted(mount.directory))

@@ -15,6 +15,7 @@ from other_tools import Disasters, OtherTools  # noqa: F401
 from programs import Programs  # noqa: F401
 from rights import Rights  # noqa: F401
 from situations import Situations  # noqa: F401
+from whole_trees import WholeTrees  # noqa: F401
 
 if __name__ == "__main__":
     unittest.main()

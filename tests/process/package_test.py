@@ -301,6 +301,8 @@ class Package(unittest.TestCase):
         manual = self.machine.run("zcat", "/usr/share/man/man1/dogfs.1.gz")
         self.assertIn('.SS "dogfs cluster up"', manual)
         self.assertTrue(self.machine.file("/usr/share/doc/dogfs/monitoring/alerts.yml").is_file())
+        self.assertTrue(self.machine.file("/lib/systemd/system/dogfs-servers.target").is_file())
+        self.machine.run("/lib/systemd/system-generators/dogfs-fstab-generator", "/tmp")
         docs = self.machine.file("/usr/share/doc/dogfs")
         licences = (docs / "third-party-licences").read_text()
         self.assertIn("===== libcli11-dev", licences)
