@@ -12,9 +12,11 @@ FileRecords::FileRecords(Handover& handover) : handover_(handover) {
   handover.unsynced.for_each(
       [this](uint32_t slot, const UnsyncedRecord& record) { unsynced_[record.file] = slot; });
   std::set<uint32_t> lock_users;
-  handover.handles.for_each([&](uint32_t slot, const HandleRecord& record) {
-    handles_[record.handle] = {record, slot};
-    if (record.has_locked) lock_users.insert(record.uid);
+  handover.handles.for_each(
+      [&](uint32_t slot, const HandleRecord& record) { handles_[record.handle] = {record, slot}; });
+  handover.locks.for_each([&](uint32_t, const LockRecord& record) {
+    if (record.span.type != metadata::LockType::kUnlocked)
+      lock_users.insert(record.users.begin(), record.users.end());
   });
   for (auto& [number, handle] : handles_) {
     HandleRecord& record = handle.record;
@@ -45,9 +47,9 @@ void FileRecords::remove(HandleNumber handle) {
   if (file->second.empty()) inherited_.erase(file);
 }
 
-void FileRecords::note_lock(HandleNumber handle) {
-  Handle& known = handles_.at(handle);
-  if (!std::exchange(known.record.has_locked, true)) save(known);
+InodeId FileRecords::file_of(HandleNumber handle) const {
+  const auto found = handles_.find(handle);
+  return found == handles_.end() ? InodeId() : found->second.record.file.file;
 }
 
 std::vector<HandleRecord> FileRecords::inherited(InodeId file) const {

@@ -20,7 +20,8 @@ class FileRecords {
   // A handle that finds no slot works, but ends with its worker.
   void add(const HandleRecord& record);
   void remove(HandleNumber handle);
-  void note_lock(HandleNumber handle);
+  // Also of a handle that is revoked; 0 for an unknown handle.
+  InodeId file_of(HandleNumber handle) const;
   // The handles of earlier workers that this worker may serve, and does not serve yet.
   std::vector<HandleRecord> inherited(InodeId file) const;
   void adopt(InodeId file) { inherited_.erase(file); }

@@ -43,10 +43,11 @@ FileSystem::FileSystem(Env& env, nodes::Client& client, KernelCaches& kernel, Ac
              own_handover_ ? *own_handover_ : *options.handover},
       calls_(parts_),
       owners_(parts_, accounts),
-      claims_(parts_, calls_, [this] { writes_.fail_all(EIO); }),
+      claims_(parts_, calls_, lock_table_,
+              [this](const LockHolder& holder) { fail_lock_holder(holder); }),
       reads_(parts_, calls_, quarter_of(options)),
-      writes_(parts_, calls_, claims_, reads_, quarter_of(options)),
-      locks_(parts_, calls_, claims_, writes_) {}
+      writes_(parts_, calls_, claims_, fence_, reads_, quarter_of(options)),
+      locks_(parts_, calls_, claims_, lock_table_, writes_, barrier_) {}
 
 // A batch of a copy refers to the inode of its source, which may be its own.
 FileSystem::~FileSystem() {
@@ -94,6 +95,7 @@ Task<> FileSystem::run_in(Nursery& background) {
     Nursery*& background;
     ~Leave() { background = nullptr; }
   } const leave{parts_.background = &background};
+  background.spawn(registration_.run());
   co_await claims_.run();
 }
 
@@ -119,7 +121,7 @@ Task<bool> FileSystem::detach() {
   const bool is_whole = parts_.counts.failed_commits == failed_before;
   CancelScope releases(parts_.env);
   const Alarm late(parts_.env, parts_.env.now() + kReleaseClaimsLimit, [&] { releases.cancel(); });
-  if (is_whole) co_await releases.run(claims_.release_all());
+  if (is_whole || parts_.handover.is_evicted) co_await releases.run(leave_cluster());
   co_return is_whole;
 }
 
@@ -165,8 +167,9 @@ Stat FileSystem::stat_of(const Inode& inode) const {
           .accessed = status.accessed,
           .modified = status.modified,
           .changed = status.changed,
-          .valid_for = std::max(uid && gid ? inode.fresh_until : Instant(), parts_.env.now()) -
-                       parts_.env.now()};
+          .valid_for = uid && gid && parts_.inodes.is_fresh(inode)
+                           ? std::max(inode.fresh_until - parts_.env.now(), Duration())
+                           : Duration()};
 }
 
 // Threads that cannot be told apart cannot be asked to retry an open (is_retry()). So each of their

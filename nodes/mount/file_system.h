@@ -13,7 +13,8 @@
 #include <map>
 #include <vector>
 
-#include "nodes/mount/file_locks.h"
+#include "nodes/mount/locks/file_locks.h"
+#include "nodes/mount/locks/registration.h"
 #include "nodes/mount/page_cache.h"
 #include "nodes/mount/translation/inode_numbers.h"
 #include "nodes/mount/translation/owners.h"
@@ -53,10 +54,10 @@ class FileSystem {
   void forget(NodeNumber node, uint64_t lookups) { parts_.inodes.forget(node, lookups); }
   // mkdir, mknod and symlink.
   Task<Outcome<Entry>> make(Caller caller, NodeNumber directory, std::string name, NewInode inode);
-  Task<Outcome<Entry>> link(NodeNumber node, NodeNumber directory, std::string name);
-  Task<Outcome<>> remove(NodeNumber directory, std::string name, bool is_directory);
-  Task<Outcome<>> rename(NodeNumber directory, std::string name, NodeNumber to_directory,
-                         std::string to_name, bool no_replace);
+  Task<Outcome<Entry>> link(Caller caller, NodeNumber node, NodeNumber directory, std::string name);
+  Task<Outcome<>> remove(Caller caller, NodeNumber directory, std::string name, bool is_directory);
+  Task<Outcome<>> rename(Caller caller, NodeNumber directory, std::string name,
+                         NodeNumber to_directory, std::string to_name, bool no_replace);
   Task<Outcome<std::string>> read_link(NodeNumber node);
 
   // --- Listings; in file_system_listings.cc ---
@@ -71,7 +72,8 @@ class FileSystem {
   // With a handle the kernel only checks its pages and its length, and shows the reply to nobody.
   Task<Outcome<Stat>> stat(NodeNumber node, HandleNumber handle = 0);
   // `handle`: of ftruncate(2), else 0.
-  Task<Outcome<Stat>> set_stat(NodeNumber node, StatChange change, HandleNumber handle);
+  Task<Outcome<Stat>> set_stat(Caller caller, NodeNumber node, StatChange change,
+                               HandleNumber handle);
   // Only where the kernel does not check modes. `mask` as of access(2).
   Task<Outcome<>> access(NodeNumber node, uint32_t mask);
   Task<Outcome<Space>> space(NodeNumber node);
@@ -107,8 +109,15 @@ class FileSystem {
   // Gives how many bytes it has shared. EXDEV: the kernel has to copy them.
   Task<Outcome<uint64_t>> copy_range(HandleNumber from, uint64_t from_offset, HandleNumber to,
                                      metadata::FileRange range);
+
+  // --- Locks; in file_system_locks.cc ---
+  // Call these as soon as a flush or a release arrives. The kernel repeats neither, so after a
+  // crash the owner would otherwise stay fenced for locks that it has given up.
+  void note_flush(HandleNumber handle, uint64_t lock_owner);
+  void note_release(HandleNumber handle);
   // Both as in FileLocks. The claim of the lock does not count.
-  Task<Outcome<>> lock(HandleNumber handle, metadata::FileLock lock, Event* interrupt);
+  Task<Outcome<>> lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
+                       Event* interrupt);
   Task<Outcome<std::optional<metadata::FileLock>>> test_lock(HandleNumber handle,
                                                              metadata::FileLock lock);
 
@@ -129,8 +138,8 @@ class FileSystem {
   Entry entry_of(Inode& inode) const;
   Entry hand_out(const InodePointer& inode);
 
-  Task<Attempt<InodePointer>> directory_to_change(NodeNumber node, std::string name);
-  Task<Attempt<metadata::InodeChanged>> change_names(std::vector<InodePointer> named,
+  Attempt<InodePointer> directory_to_change(NodeNumber node, std::string_view name) const;
+  Task<Attempt<metadata::InodeChanged>> change_names(uint32_t user, std::vector<InodePointer> named,
                                                      ClusterCalls::Maker make);
   Task<Attempt<InodePointer>> create_entry(Caller caller, NodeNumber directory, std::string name,
                                            NewInode inode, uint64_t writer);
@@ -149,8 +158,8 @@ class FileSystem {
   Task<Attempt<>> set_acl(InodePointer inode, bool is_default, std::string value, Caller caller);
 
   Task<Attempt<metadata::AttributeChange>> attributes_of(InodePointer inode, StatChange change);
-  bool may_defer(const Inode& inode, const metadata::AttributeChange& change) const;
-  Task<Attempt<>> change_inode(InodePointer inode, WriteBack::Immediate change);
+  bool may_defer(uint32_t user, const Inode& inode, const metadata::AttributeChange& change) const;
+  Task<Attempt<>> change_inode(uint32_t user, InodePointer inode, WriteBack::Immediate change);
   Task<Attempt<Space>> cluster_space(placement::Policy policy);
 
   Attempt<Description> description(HandleNumber handle) const;
@@ -164,16 +173,25 @@ class FileSystem {
   void describe(const InodePointer& inode, const HandleRecord& record);
   bool is_direct(OpenMode mode) const;
   void clear_set_id_bits(const FileDescription& file);
-  Task<> release_locks(Description file, std::optional<uint64_t> flock_owner);
+
+  void fail_lock_holder(const LockHolder& holder);
+  Task<Attempt<>> unlock(HandleNumber handle, metadata::FileLock lock);
+  std::vector<FileLocks::Request> unlocks_at_release(HandleNumber handle,
+                                                     std::optional<uint64_t> flock_owner) const;
+  Task<> leave_cluster();
 
   const std::unique_ptr<Handover> own_handover_;  // unless the options name one
   MountParts parts_;
   ClusterCalls calls_;
   Owners owners_;
   InodeNumbers numbers_;
+  LockTable lock_table_{parts_.handover};
   Claims claims_;
+  Fence fence_{parts_, claims_, lock_table_};
+  Registration registration_{parts_, claims_, lock_table_};
   FileReads reads_;
   WriteBack writes_;
+  CacheBarrier barrier_{parts_, calls_, claims_, writes_};
   FileLocks locks_;
   PageCache pages_{parts_, calls_};
   std::map<HandleNumber, Description> descriptions_;

@@ -30,6 +30,7 @@ Task<Outcome<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle) {
   CO_TRY_VOID(co_await renew_status(inode));
   CO_TRY_VOID(co_await learn_owners(inode));
   co_await pages_.uncover_growth(inode);
+  barrier_.note_stat(node);
   co_return handle != 0 ? PageCache::for_kernel(*inode, stat_of(*inode))
                         : pages_.for_program(*inode, stat_of(*inode));
 }
@@ -57,15 +58,17 @@ Task<Attempt<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer 
 
 // Only a change that the cluster will not refuse can wait for the bytes of the file. A mode that
 // takes rights away must hold at once, and after a crash.
-bool FileSystem::may_defer(const Inode& inode, const metadata::AttributeChange& change) const {
-  if (!inode.open || inode.open->writing_handles == 0 || claims_.is_fenced()) return false;
+bool FileSystem::may_defer(uint32_t user, const Inode& inode,
+                           const metadata::AttributeChange& change) const {
+  if (!inode.open || inode.open->writing_handles == 0 || fence_.stops(user)) return false;
   if (!parts_.records.can_mark(inode.file.file)) return false;
   if (change.mode && (stat_of(inode).mode & ~uint32_t{*change.mode}) != 0) return false;
   return !parts_.is_users() ||
          (inode.status->owner == parts_.user->user && !change.owner && !change.group);
 }
 
-Task<Attempt<>> FileSystem::change_inode(InodePointer inode, WriteBack::Immediate change) {
+Task<Attempt<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
+                                         WriteBack::Immediate change) {
   if (parts_.options.read_only) co_return refuse(EROFS);
   if (!inode->is_directory()) {
     // A file that is not open was named by a path, which another client may have given to a new
@@ -75,16 +78,15 @@ Task<Attempt<>> FileSystem::change_inode(InodePointer inode, WriteBack::Immediat
                             (!inode->open || inode->open->handles == 0);
     if (is_by_path && change.reshape) CO_TRY_VOID(co_await calls_.inspect(inode));
     if (is_by_path && inode->status->links == 0) co_return refuse(ESTALE);
-    CO_TRY_VOID(co_await writes_.commit_now(inode, std::move(change)));
+    CO_TRY_VOID(co_await writes_.commit_now(user, inode, std::move(change)));
     if (is_by_path && inode->status->links == 0) co_return refuse(ESTALE);
     co_return Attempt<>();
   }
   if (change.reshape) co_return refuse(EISDIR);
-  CO_TRY_VOID(co_await claims_.confirm());
   // The time of a name that is not passed on yet would lose against this change.
   if (!change.attributes.modified) change.attributes.modified = inode->unsent_time;
   inode->unsent_time.reset();
-  CO_TRY(done, co_await change_names({inode}, [&]() -> metadata::Operation {
+  CO_TRY(done, co_await change_names(user, {inode}, [&]() -> metadata::Operation {
            return metadata::WriteInode{.inode = inode->full_name(), .change = change.attributes};
          }));
   parts_.inodes.outdate(*inode);
@@ -92,7 +94,8 @@ Task<Attempt<>> FileSystem::change_inode(InodePointer inode, WriteBack::Immediat
   co_return Attempt<>();
 }
 
-Task<Outcome<Stat>> FileSystem::set_stat(NodeNumber node, StatChange change, HandleNumber handle) {
+Task<Outcome<Stat>> FileSystem::set_stat(Caller caller, NodeNumber node, StatChange change,
+                                         HandleNumber handle) {
   if (handle != 0) {
     CO_TRY(file, description(handle));
     // O_TRUNC also truncates through a descriptor that only reads.
@@ -107,16 +110,18 @@ Task<Outcome<Stat>> FileSystem::set_stat(NodeNumber node, StatChange change, Han
     if (handle == 0 && parts_.is_users())
       CO_TRY_VOID(co_await calls_.inspect(inode, {.access = kWriteAccess}));
     CO_TRY_VOID(co_await change_inode(
-        inode, {.reshape = {{.length = change.length}}, .attributes = std::move(attributes)}));
+        caller.uid, inode,
+        {.reshape = {{.length = change.length}}, .attributes = std::move(attributes)}));
     if (*change.length == 0) parts_.records.forget_loss(inode->file.file);
-  } else if (may_defer(*inode, attributes)) {
-    writes_.defer(inode, attributes);
+  } else if (may_defer(caller.uid, *inode, attributes)) {
+    writes_.defer(caller.uid, inode, attributes);
   } else if (attributes != metadata::AttributeChange()) {
-    CO_TRY_VOID(co_await change_inode(inode, {.attributes = std::move(attributes)}));
+    CO_TRY_VOID(co_await change_inode(caller.uid, inode, {.attributes = std::move(attributes)}));
   }
   std::ignore = co_await learn_owners(inode);
   // From this reply on, the kernel's time no longer shows that its pages are old.
   if (inode->in_kernel.has_doubtful_pages) parts_.spawn(parts_.kernel.invalidate(node, 0));
+  barrier_.note_stat(node);
   co_return PageCache::after_change(*inode, stat_of(*inode));
 }
 

@@ -29,7 +29,7 @@ bool may_be_head_of_write(uint64_t offset, size_t length) {
 Attempt<FileSystem::Description> FileSystem::description(HandleNumber handle) const {
   const auto found = descriptions_.find(handle);
   if (found == descriptions_.end()) return refuse(EBADF);
-  if (found->second->has_lost_locks()) return refuse(EIO);
+  if (found->second->has_lost_locks) return refuse(EIO);
   return found->second;
 }
 
@@ -66,8 +66,8 @@ void FileSystem::describe(const InodePointer& inode, const HandleRecord& record)
   ++state.handles;
   if (record.mode.writes) ++state.writing_handles;
   if (record.mode.writes && record.mode.reads) ++state.mappable_handles;
-  descriptions_.emplace(record.handle, std::make_shared<FileDescription>(
-                                           inode, record.mode, record.uid, state.lost_locks));
+  descriptions_.emplace(record.handle,
+                        std::make_shared<FileDescription>(inode, record.mode, record.uid));
 }
 
 Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, OpenMode mode) {
@@ -132,7 +132,7 @@ Task<Attempt<Created>> FileSystem::open_existing(Caller caller, InodePointer dir
   }
   CO_TRY(opened, co_await open_inode(caller, inode, mode, true));
   Attempt<> cut;
-  if (mode.truncates) cut = co_await change_inode(inode, {.reshape = {{.length = 0}}});
+  if (mode.truncates) cut = co_await change_inode(caller.uid, inode, {.reshape = {{.length = 0}}});
   if (cut) co_return Created{hand_out(inode), opened};
   co_await release(opened.handle, {});
   co_return refuse(cut.error());
@@ -143,18 +143,22 @@ Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, s
   const bool retry = is_retry(caller, true);
   const uint64_t writer = mode.writes ? parts_.env.random().next() | 1 : 0;
   for (int attempt = 1;; ++attempt) {
+    const Instant asked = parts_.env.now();
     const auto made = co_await create_entry(caller, directory, name, {.mode = bits}, writer);
     if (made) {
       OpenState& state = claims_.open(*made);
       if (writer != 0) state.writer = writer;
       state.has_written = mode.writes;
       const Opened opened = add_handle(caller, *made, mode);
-      co_return Created{hand_out(*made), opened};
+      co_return Created{barrier_.lend(directory, stored_name(name), hand_out(*made), asked),
+                        opened};
     }
     if (!made.error().is(Code::kExists) || mode.exclusive) co_return refuse(made.error());
     if (!retry) co_return ask_for_retry(caller);
     CO_TRY(parent, parts_.inodes.held(directory));
-    const auto existing = co_await open_existing(caller, std::move(parent), name, mode);
+    auto existing = co_await open_existing(caller, std::move(parent), name, mode);
+    if (existing)
+      existing->entry = barrier_.lend(directory, stored_name(name), existing->entry, asked);
     constexpr int kCreateAttemptsMax = 16;
     const bool is_gone = !existing && (existing.error().is(metadata::Obstacle::kMissing) ||
                                        existing.error().is(Code::kNotFound));
@@ -185,14 +189,14 @@ void FileSystem::clear_set_id_bits(const FileDescription& file) {
   if (file.uid == 0 || parts_.is_users()) return;
   const uint32_t mode = stat_of(*file.inode).mode;
   if (const uint16_t cleared = metadata::without_set_id_bits(mode); cleared != mode)
-    writes_.defer(file.inode, {.mode = cleared});
+    writes_.defer(file.uid, file.inode, {.mode = cleared});
 }
 
 Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer bytes) {
   // An error would reach no program, and would lose the pages of the mapping, too.
   CO_TRY(file, place.mapped ? description(handle) : writable(handle));
   if (bytes.empty()) co_return Outcome<>();
-  if (claims_.is_fenced()) co_return refuse(EIO);
+  if (fence_.stops(file->uid)) co_return refuse(EIO);
   const InodePointer& inode = file->inode;
   const bool uses_pages = place.mapped || !is_direct(file->mode);
   if (!uses_pages) clear_set_id_bits(*file);
@@ -202,7 +206,7 @@ Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer 
       place.appends && uses_pages && may_be_head_of_write(place.offset, length);
   Attempt<> taken;
   do {  // The kernel would not send the pages of a mapping again.
-    taken = co_await writes_.write(inode, offset, bytes, may_continue);
+    taken = co_await writes_.write(file->uid, inode, offset, bytes, may_continue);
   } while (place.mapped && !taken && taken.error().is_transient());
   CO_TRY_VOID(taken);
   parts_.counts.written_bytes += length;
@@ -219,18 +223,19 @@ Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer 
 
 Task<Outcome<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
   const auto found = descriptions_.find(handle);
-  if (found == descriptions_.end()) co_return refuse(EBADF);
+  if (found == descriptions_.end()) {
+    std::ignore = co_await unlock(handle, {.owner = lock_owner});
+    co_return refuse(EBADF);
+  }
   const Description file = found->second;
   // Mutant M3504: the close of a duplicate ends a version.
   if (file->mode.writes && MUTANT("M3504")) writes_.close(file->inode);
   Attempt<> stored;
   // Mutant M518: close(2) returns before the bytes are committed.
   if (file->mode.writes && !MUTANT("M518")) stored = co_await writes_.drain(file->inode);
-  // An unlock that fails has given up the claim, which releases the locks, too.
-  std::ignore = co_await locks_.set(file->inode, {.owner = lock_owner}, nullptr);
-  file->lock_owners.erase(lock_owner);
+  std::ignore = co_await unlock(handle, {.owner = lock_owner});
   if (!file->mode.writes || !stored) co_return stored;
-  co_return unless_error(file->has_lost_locks() ? EIO : parts_.records.report_to_close(handle));
+  co_return unless_error(file->has_lost_locks ? EIO : parts_.records.report_to_close(handle));
 }
 
 // The kernel sends it only between writes.
@@ -239,25 +244,23 @@ Task<Outcome<>> FileSystem::sync(HandleNumber handle) {
   WriteBack::end_append(*file->inode);
   CO_TRY_VOID(co_await writes_.drain(file->inode));
   CO_TRY_VOID(unless_error(parts_.records.report_to_sync(handle)));
-  co_return unless_error(file->has_lost_locks() ? EIO : 0);
+  co_return unless_error(file->has_lost_locks ? EIO : 0);
 }
 
 // Pages of a mapping are written after close(2). The version ends before the first wait, since the
 // next open may follow at once.
 Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_owner) {
+  for (const auto& request : unlocks_at_release(handle, flock_owner)) locks_.begin_unlock(request);
   parts_.records.remove(handle);
   const auto found = descriptions_.extract(handle);
   if (!found) co_return;
   const Description& file = found.mapped();
   OpenState& state = file->state();
-  const uint32_t unlocking = flock_owner || !file->lock_owners.empty() ? 1 : 0;
-  state.unlocking_releases += unlocking;
   if (file->mode.writes && file->mode.reads) --state.mappable_handles;
   if (file->mode.writes && --state.writing_handles == 0) writes_.close(file->inode);
   if (file->mode.writes) std::ignore = co_await writes_.drain(file->inode);
-  co_await release_locks(file, flock_owner);
-  state.unlocking_releases -= unlocking;
-  state.claim_changed.notify();
+  if (const std::shared_ptr<Event> unlocked = state.last_unlock)
+    co_await unlocked->wait_for(parts_.options.timeout);
   --state.handles;
   claims_.close_if_idle(file->inode);
 }
@@ -270,7 +273,7 @@ Task<Outcome<>> FileSystem::allocate(HandleNumber handle, metadata::FileRange ra
   metadata::ContentChange change{.length_min = keeps_length ? 0 : range.end()};
   if (zeroes) change.hole = range;
   if (!zeroes && keeps_length) co_return Outcome<>();
-  CO_TRY_VOID(co_await change_inode(file->inode, {.reshape = std::move(change)}));
+  CO_TRY_VOID(co_await change_inode(file->uid, file->inode, {.reshape = std::move(change)}));
   PageCache::keep_pages(*file->inode, file->inode->status->length);
   co_return Outcome<>();
 }
@@ -300,7 +303,7 @@ Task<Outcome<uint64_t>> FileSystem::copy_range(HandleNumber from, uint64_t from_
       .ranges = {{range.offset, std::min(range.length, kCopiedBytesMax)}},
       .copied = {{.offset = from_offset}}};
   const auto copied = co_await writes_.commit_now(
-      target->inode, {.reshape = std::move(change), .source = source->inode});
+      target->uid, target->inode, {.reshape = std::move(change), .source = source->inode});
   // The rows of other groups do not fit one entry.
   if (!copied && copied.error().is(Code::kTooLarge)) co_return refuse(EXDEV);
   co_return copied;

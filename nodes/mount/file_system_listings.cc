@@ -106,6 +106,7 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
   const metadata::Attributes& attributes = listed.attributes;
   const Duration age = parts_.env.now() - listing.asked.when;
   if (!attributes.status || attributes.appending || age >= parts_.options.cache_for ||
+      !parts_.inodes.may_cache(listing.asked.when) ||
       listing.asked.own_changes < listing.directory->own_change)
     return {};
   // A listing does not wait for the name service. The kernel's lookup of the name does.
@@ -124,7 +125,8 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
   }
   Entry entry = entry_of(*inode);
   entry.valid_for -= std::min(entry.valid_for, age);
-  return entry;
+  return barrier_.lend(parts_.inodes.number_of(*listing.directory), listed.name, entry,
+                       listing.asked.when);
 }
 
 Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset, bool plus,

@@ -5,32 +5,71 @@
 
 namespace dogfs::mount {
 
-Task<> FileSystem::release_locks(Description file, std::optional<uint64_t> flock_owner) {
-  if (flock_owner)
-    std::ignore = co_await locks_.set(file->inode, {.owner = *flock_owner, .whole = true}, nullptr);
-  // The kernel sends no unlock for the locks of an open file description (F_OFD_SETLK).
-  for (const uint64_t owner : file->lock_owners)
-    std::ignore = co_await locks_.set(file->inode, {.owner = owner}, nullptr);
+void FileSystem::fail_lock_holder(const LockHolder& holder) {
+  for (const auto& [handle, file] : descriptions_)
+    if (file->inode->file == holder.record.file && holder.is_of({file->uid}))
+      file->has_lost_locks = true;
+  writes_.fail_changes_of(holder.users());
 }
 
-Task<Outcome<>> FileSystem::lock(HandleNumber handle, metadata::FileLock lock, Event* interrupt) {
-  const auto found = descriptions_.find(handle);
-  if (found == descriptions_.end()) co_return refuse(EBADF);
-  const Description file = found->second;
-  if (file->has_lost_locks()) {
-    claims_.give_up(*file->inode, lock);
-    co_return refuse(EIO);
+void FileSystem::note_flush(HandleNumber handle, uint64_t lock_owner) {
+  const metadata::FileLock all{.owner = lock_owner};
+  if (const auto holder = lock_table_.find(parts_.records.file_of(handle), all))
+    lock_table_.believe(holder, all);
+}
+
+// The kernel sends no unlock for the ranges of an open file description (F_OFD_SETLK).
+std::vector<FileLocks::Request> FileSystem::unlocks_at_release(
+    HandleNumber handle, std::optional<uint64_t> flock_owner) const {
+  const InodeId file = parts_.records.file_of(handle);
+  std::vector<FileLocks::Request> unlocks;
+  for (const HolderPointer& holder : lock_table_.holders_of(file)) {
+    const metadata::FileLock& span = holder->record.span;
+    if (holder->record.handle == handle || (span.whole && span.owner == flock_owner))
+      unlocks.push_back(
+          {parts_.inodes.find(file), holder, {.owner = span.owner, .whole = span.whole}});
   }
-  parts_.records.note_lock(handle);
-  if (!lock.whole && lock.type != metadata::LockType::kUnlocked)
-    file->lock_owners.insert(lock.owner);
-  co_return co_await locks_.set(file->inode, lock, interrupt);
+  return unlocks;
+}
+
+void FileSystem::note_release(HandleNumber handle) {
+  for (const auto& request : unlocks_at_release(handle, {}))
+    lock_table_.believe(request.holder, request.lock);
+}
+
+Task<Attempt<>> FileSystem::unlock(HandleNumber handle, metadata::FileLock lock) {
+  const InodeId file = parts_.records.file_of(handle);
+  const HolderPointer holder = lock_table_.find(file, lock);
+  if (!holder) co_return Attempt<>();
+  co_return co_await locks_.unlock({parts_.inodes.find(file), holder, lock});
+}
+
+Task<Outcome<>> FileSystem::lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
+                                 Event* interrupt) {
+  lock.claim = {};
+  if (lock.last >= INT64_MAX) lock.last = UINT64_MAX;  // no offset lies beyond
+  // An unlock also works through a descriptor that is of no other use, and then ends the fence.
+  if (lock.type == metadata::LockType::kUnlocked) co_return co_await unlock(handle, lock);
+  CO_TRY(file, description(handle));
+  const HolderPointer holder = lock_table_.find_or_add(
+      {.file = file->inode->file,
+       .span = {.owner = lock.owner, .whole = lock.whole, .process = lock.process},
+       .handle = handle,
+       .users = {caller.uid, file->uid}},
+      parts_.env.now());
+  if (!holder) co_return refuse(ENOLCK);
+  co_return co_await locks_.acquire({file->inode, holder, lock}, interrupt);
 }
 
 Task<Outcome<std::optional<metadata::FileLock>>> FileSystem::test_lock(HandleNumber handle,
                                                                        metadata::FileLock lock) {
   CO_TRY(file, description(handle));
   co_return co_await locks_.test(file->inode, lock);
+}
+
+Task<> FileSystem::leave_cluster() {
+  co_await claims_.release_all();
+  co_await registration_.end();
 }
 
 }  // namespace dogfs::mount

@@ -29,7 +29,7 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   if (const auto fit = check_path_of(*parent, name); !fit)
     co_return refuse(fit.error() == ENAMETOOLONG ? ENAMETOOLONG : ENOENT);
   const Instant asked = parts_.env.now();
-  const auto found = co_await calls_.look_up(std::move(parent), std::move(name));
+  const auto found = co_await calls_.look_up(std::move(parent), name);
   if (caller.thread == 0) has_unknown_threads_ = true;
   if (found) co_await pages_.uncover_growth(*found);
   if (const auto retry = retrying_.find(caller.thread); retry != retrying_.end()) {
@@ -42,21 +42,22 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   CO_TRY_VOID(co_await learn_owners(inode));
   Entry entry = hand_out(inode);
   entry.valid_for -= std::min(entry.valid_for, parts_.env.now() - asked);
-  co_return entry;
+  co_return barrier_.lend(directory, std::move(name), entry, asked);
 }
 
-Task<Attempt<InodePointer>> FileSystem::directory_to_change(NodeNumber node, std::string name) {
-  if (parts_.options.read_only) co_return refuse(EROFS);
-  CO_TRY(directory, parts_.inodes.held(node));
-  CO_TRY_VOID(check_path_of(*directory, name));
-  CO_TRY_VOID(co_await claims_.confirm());
-  co_return directory;
+Attempt<InodePointer> FileSystem::directory_to_change(NodeNumber node,
+                                                      std::string_view name) const {
+  if (parts_.options.read_only) return refuse(EROFS);
+  TRY(directory, parts_.inodes.held(node));
+  TRY_VOID(check_path_of(*directory, name));
+  return directory;
 }
 
 // A change whose outcome is unknown may have been done.
-Task<Attempt<metadata::InodeChanged>> FileSystem::change_names(std::vector<InodePointer> named,
+Task<Attempt<metadata::InodeChanged>> FileSystem::change_names(uint32_t user,
+                                                               std::vector<InodePointer> named,
                                                                ClusterCalls::Maker make) {
-  auto done = co_await calls_.change(named, std::move(make));
+  auto done = co_await fence_.change({user}, named, std::move(make));
   if (done && done->obstacle != metadata::Obstacle::kNone) done = refuse(done->obstacle);
   if (!done && done.error().is(Code::kUnknown))
     for (const InodePointer& inode : named) parts_.inodes.outdate(*inode);
@@ -103,7 +104,7 @@ Task<Attempt<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber d
   name = stored_name(name);
   CO_TRY(owner, co_await owners_.name_of(Owners::Kind::kUser, caller.uid));
   CO_TRY(group, co_await owners_.name_of(Owners::Kind::kGroup, caller.gid));
-  CO_TRY(parent, co_await directory_to_change(directory, name));
+  CO_TRY(parent, directory_to_change(directory, name));
   if (inode.target.size() > limits::kPathBytesMax) co_return refuse(ENAMETOOLONG);
   metadata::CreateEntry operation{
       .directory = parent->file.file,
@@ -123,7 +124,7 @@ Task<Attempt<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber d
     *operation.attributes.mode &= ~caller.umask;
   if (parts_.is_users()) operation.attributes.owner = operation.attributes.group = "";
   const Asked asked = parts_.inodes.now();
-  CO_TRY(made, co_await change_names({parent}, [&]() -> metadata::Operation {
+  CO_TRY(made, co_await change_names(caller.uid, {parent}, [&]() -> metadata::Operation {
            operation.path = parent->path_of(name);
            return operation;
          }));
@@ -140,8 +141,9 @@ Task<Attempt<InodePointer>> FileSystem::create_entry(Caller caller, NodeNumber d
 
 Task<Outcome<Entry>> FileSystem::make(Caller caller, NodeNumber directory, std::string name,
                                       NewInode inode) {
-  CO_TRY(made, co_await create_entry(caller, directory, std::move(name), std::move(inode), 0));
-  co_return hand_out(made);
+  const Instant asked = parts_.env.now();
+  CO_TRY(made, co_await create_entry(caller, directory, name, std::move(inode), 0));
+  co_return barrier_.lend(directory, stored_name(name), hand_out(made), asked);
 }
 
 // Others must not find a file under its new name before it has the bytes that were written to it.
@@ -152,46 +154,50 @@ Task<Attempt<>> FileSystem::drain_named(InodePointer directory, std::string name
   co_return Attempt<>();
 }
 
-Task<Outcome<Entry>> FileSystem::link(NodeNumber node, NodeNumber directory, std::string name) {
+Task<Outcome<Entry>> FileSystem::link(Caller caller, NodeNumber node, NodeNumber directory,
+                                      std::string name) {
   name = stored_name(name);
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->is_directory()) co_return refuse(EPERM);
   CO_TRY_VOID(co_await writes_.drain(inode));
-  CO_TRY(parent, co_await directory_to_change(directory, name));
-  auto linked = co_await change_names({parent, inode}, [&]() -> metadata::Operation {
+  CO_TRY(parent, directory_to_change(directory, name));
+  auto linked = co_await change_names(caller.uid, {parent, inode}, [&]() -> metadata::Operation {
     return metadata::LinkEntry{parent->path_of(name), parent->file.file, inode->full_name()};
   });
   // Another client has removed or replaced the file. After ESTALE the kernel looks its name up
   // again.
   if (!linked && linked.error() == ENOENT) co_return refuse(ESTALE);
+  const Instant asked = parts_.env.now();
   CO_TRY(made, std::move(linked));
-  InodeTable::place(*inode, parent, std::move(name));
+  InodeTable::place(*inode, parent, name);
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(made.status), parts_.inodes.now());
   note_name_change(parent, made.time, 0);
-  co_return hand_out(inode);
+  co_return barrier_.lend(directory, std::move(name), hand_out(inode), asked);
 }
 
-Task<Outcome<>> FileSystem::remove(NodeNumber directory, std::string name, bool is_directory) {
+Task<Outcome<>> FileSystem::remove(Caller caller, NodeNumber directory, std::string name,
+                                   bool is_directory) {
   name = stored_name(name);
-  CO_TRY(parent, co_await directory_to_change(directory, name));
-  CO_TRY(removed, co_await change_names({parent}, [&]() -> metadata::Operation {
+  CO_TRY(parent, directory_to_change(directory, name));
+  CO_TRY(removed, co_await change_names(caller.uid, {parent}, [&]() -> metadata::Operation {
            return metadata::RemoveEntry{parent->path_of(name), parent->file.file, is_directory,
                                         !parts_.options.trash};
          }));
+  barrier_.note_removal(directory, name);
   note_unlinked(removed.status.file.file, is_directory || removed.status.links <= 1);
   note_name_change(parent, removed.time, is_directory ? -1 : 0);
   co_return Outcome<>();
 }
 
-Task<Outcome<>> FileSystem::rename(NodeNumber directory, std::string name, NodeNumber to_directory,
-                                   std::string to_name, bool no_replace) {
+Task<Outcome<>> FileSystem::rename(Caller caller, NodeNumber directory, std::string name,
+                                   NodeNumber to_directory, std::string to_name, bool no_replace) {
   name = stored_name(name);
   to_name = stored_name(to_name);
-  CO_TRY(from, co_await directory_to_change(directory, name));
+  CO_TRY(from, directory_to_change(directory, name));
   CO_TRY_VOID(co_await drain_named(from, name));
-  CO_TRY(to, co_await directory_to_change(to_directory, to_name));
-  const auto moved = co_await change_names({from, to}, [&]() -> metadata::Operation {
+  CO_TRY(to, directory_to_change(to_directory, to_name));
+  const auto moved = co_await change_names(caller.uid, {from, to}, [&]() -> metadata::Operation {
     return metadata::MoveEntry{from->path_of(name), from->file.file, to->path_of(to_name),
                                to->file.file, no_replace};
   });
@@ -199,6 +205,7 @@ Task<Outcome<>> FileSystem::rename(NodeNumber directory, std::string name, NodeN
   if (!moved && moved.error().is(Code::kTooLarge) && !moved.error().is(Reason::kPathTooLong))
     co_return refuse(EXDEV);
   if (!moved) co_return refuse(moved.error());
+  barrier_.note_move(directory, name, to_directory, to_name);
   const bool is_directory = moved->status.is_directory();
   if (moved->replaced == moved->status.file.file) co_return Outcome<>();
   if (const InodePointer replaced = parts_.inodes.find(moved->replaced))

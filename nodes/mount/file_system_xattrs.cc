@@ -114,7 +114,8 @@ Task<Attempt<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::st
   metadata::ProtectionChange change;
   (is_default ? change.default_acl : change.acl) = acl;
   if (is_default || acl.empty())
-    co_return co_await change_inode(inode, {.attributes = {.protection = std::move(change)}});
+    co_return co_await change_inode(caller.uid, inode,
+                                    {.attributes = {.protection = std::move(change)}});
 
   // The kernel decides this for chmod. For ACLs libfuse 3.14 does not pass its decision on.
   if ((shown.mode & 02000) != 0 && caller.uid != 0 && !parts_.is_users())
@@ -124,11 +125,13 @@ Task<Attempt<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::st
   metadata::InodeAttributes result;
   set_access_acl(result, acl);
   if (result.protection.empty() && inode->status->protection.acl.empty() && shown.mode <= 0777 &&
-      may_defer(*inode, {.mode = result.mode})) {
-    CO_TRY_VOID(co_await set_stat(parts_.inodes.number_of(*inode), {.mode = result.mode}, 0));
+      may_defer(caller.uid, *inode, {.mode = result.mode})) {
+    CO_TRY_VOID(
+        co_await set_stat(caller, parts_.inodes.number_of(*inode), {.mode = result.mode}, 0));
     co_return Attempt<>();
   }
-  co_return co_await change_inode(inode, {.attributes = {.protection = std::move(change)}});
+  co_return co_await change_inode(caller.uid, inode,
+                                  {.attributes = {.protection = std::move(change)}});
 }
 
 Task<Outcome<>> FileSystem::set_xattr(NodeNumber node, std::string name,
@@ -150,7 +153,7 @@ Task<Outcome<>> FileSystem::set_xattr(NodeNumber node, std::string name,
     CO_TRY(label, label_of(name));
     change.label = {.name = std::move(label), .value = std::move(value)};
   }
-  const auto done = co_await change_inode(inode, {.attributes = std::move(change)});
+  const auto done = co_await change_inode(caller.uid, inode, {.attributes = std::move(change)});
   if (!done && done.error().is(Code::kTooLarge)) co_return refuse(ENOSPC);  // all of them together
   co_return done;
 }

@@ -70,7 +70,6 @@ struct HandleRecord {
   uint64_t writer = 0;  // as in WriteInode
   int error = 0;        // of lost writes, until fsync(2) on this handle has reported it
   bool is_encrypted = false;
-  bool has_locked = false;
   bool is_revoked = false;  // no later worker may serve it
 };
 
@@ -81,12 +80,24 @@ struct UnsyncedRecord {
   int error = 0;  // of lost writes, until fsync(2) on any handle has reported it
 };
 
+// The locks of one owner in one file.
+struct LockRecord {
+  metadata::FileHandle file;
+  // Spans the ranges that the owner believes it holds; LockType::kUnlocked if there are none.
+  metadata::FileLock span;
+  HandleNumber handle = 0;             // of the owner's latest request
+  std::array<uint32_t, 2> users = {};  // who sent that request, and who opened that handle
+};
+
 struct Handover {
   static constexpr uint32_t kRecordsMax = 1 << 17;
 
   HandleNumber last_handle = 0;
   SlotTable<HandleRecord, kRecordsMax> handles;
   SlotTable<UnsyncedRecord, kRecordsMax> unsynced;
+  SlotTable<LockRecord, kRecordsMax> locks;
+  uint64_t token = 0;  // as in MountDescription
+  bool is_evicted = false;
 };
 
 }  // namespace dogfs::mount

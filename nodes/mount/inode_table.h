@@ -57,6 +57,11 @@ struct Inode {
   Instant doubtful_until = {};
   KernelView in_kernel = {};
 
+  uint64_t lock_changes = 0;  // as in PosixRow, after the mount's last change of a lock
+  // How often other mounts may have used its locks, and how many of those uses the caches reflect.
+  uint64_t foreign_lock_uses = 1;
+  uint64_t settled_lock_uses = 0;
+
   uint64_t lookups = 0;
   std::shared_ptr<OpenState> open = nullptr;  // while it is open, or has changes to commit
 
@@ -100,7 +105,12 @@ class InodeTable {
   void note_own_change(Inode& inode) { inode.own_change = ++own_changes_; }
   // The same, if the mount does not know the new status.
   void outdate(Inode& inode);
-  bool is_fresh(const Inode& inode) const { return env_.now() < inode.fresh_until; }
+  bool is_fresh(const Inode& inode) const {
+    return env_.now() < inode.fresh_until && may_cache(inode.fresh_until - cache_for_);
+  }
+  // The answers to all questions so far must not be cached any longer.
+  void outdate_all() { cached_from_ = env_.now(); }
+  bool may_cache(Instant asked) const { return asked >= cached_from_; }
 
  private:
   using Known = std::map<InodeId, std::weak_ptr<Inode>>;
@@ -112,6 +122,7 @@ class InodeTable {
   std::map<NodeNumber, InodePointer> held_;
   InodePointer root_;
   uint64_t own_changes_ = 0;
+  Instant cached_from_ = {};
 };
 
 }  // namespace dogfs::mount

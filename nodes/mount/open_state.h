@@ -5,6 +5,7 @@
 #include <deque>
 #include <memory>
 #include <set>
+#include <vector>
 
 #include "core/env/event.h"
 #include "nodes/mount/dirty_ranges.h"
@@ -31,6 +32,9 @@ struct Batch {
   bool closes = false;
   // Its caller waits for the outcome, so a failure loses nothing that was acknowledged.
   bool is_awaited = false;
+  std::set<uint32_t> users;  // who made the changes
+  bool is_fenced = false;    // one of them has lost a lock
+  bool is_drained = false;   // a call such as fsync(2) has waited for it
 
   const Instant begun;
   size_t memory_bytes = 0;
@@ -74,22 +78,20 @@ struct OpenState {
   bool is_claiming = false;
   bool is_gone = false;
   Event claim_changed;
-  std::set<std::pair<uint64_t, bool>> lock_owners;  // who may have locks, and whether of flock
-  uint64_t lost_locks = 0;                          // how often its locks were lost
-  std::set<std::pair<uint64_t, bool>> lost_owners;  // of those, until they have let go
-  uint32_t unlocking_releases = 0;  // close(2) has returned, and its locks are still there
+  // Claims that have ended or are in doubt, until their locks are regained or lost.
+  std::vector<metadata::FileHandle> former_claims;
+  bool is_sending_lock = false;        // changes of its locks go to the cluster one at a time
+  std::shared_ptr<Event> last_unlock;  // is set when all unlocks so far have ended
 };
 
 // One open(2) of a file.
 struct FileDescription {
   InodePointer inode;
   OpenMode mode;
-  uint32_t uid = 0;                     // who has opened it
-  uint64_t lost_locks = 0;              // as the OpenState had them when the file was opened
-  std::set<uint64_t> lock_owners = {};  // have locked ranges through it, and have not closed it
+  uint32_t uid = 0;  // who has opened it
+  bool has_lost_locks = false;
 
   OpenState& state() const { return *inode->open; }
-  bool has_lost_locks() const { return lost_locks != state().lost_locks; }
 };
 
 }  // namespace dogfs::mount

@@ -121,6 +121,8 @@ class KernelCaches {
   // must serve requests, since the kernel waits for reads of those pages.
   // The kernel first writes the dirty pages of mappings. It keeps the pages before `offset`.
   virtual Task<> invalidate(NodeNumber node, uint64_t offset) = 0;
+  // Ends when the kernel has dropped the name. It waits for the requests in that directory.
+  virtual Task<> forget_name(NodeNumber directory, std::string name) = 0;
   // Drops only the attributes. The kernel also caches no attributes from the replies that it is
   // waiting for, but stat(2) still shows them.
   virtual void outdate(NodeNumber node) = 0;
@@ -168,6 +170,9 @@ struct MountOptions {
   Duration timeout = 30s;
   bool hard = false;             // requests wait for the cluster, and ignore the timeout
   Handover* handover = nullptr;  // outlives the mount; null: no mount will take over
+  // For the list of mounts.
+  std::string host = {};
+  std::string mount_point = {};
 
   Duration wait_limit() const { return hard ? kEndlessWait : timeout; }
 };
@@ -181,6 +186,8 @@ struct MountCounts {
   uint64_t merges = 0;
   uint64_t merged_bytes = 0;
   uint64_t lost_claims = 0;
+  uint64_t regained_locks = 0;  // these two count an owner's locks in a file as one
+  uint64_t lost_locks = 0;
   uint64_t invalidations = 0;
   uint64_t read_bytes = 0;
   uint64_t written_bytes = 0;

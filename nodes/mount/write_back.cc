@@ -25,11 +25,12 @@ void take_if_set(std::optional<T>& to, const std::optional<T>& from) {
 
 }  // namespace
 
-WriteBack::WriteBack(MountParts& parts, ClusterCalls& calls, Claims& claims, FileReads& reads,
-                     size_t memory_bytes)
+WriteBack::WriteBack(MountParts& parts, ClusterCalls& calls, Claims& claims, Fence& fence,
+                     FileReads& reads, size_t memory_bytes)
     : parts_(parts),
       calls_(calls),
       claims_(claims),
+      fence_(fence),
       reads_(reads),
       payloads_(parts, calls),
       budget_(parts.env, memory_bytes),
@@ -120,8 +121,8 @@ Task<Attempt<>> WriteBack::await_room(InodePointer inode, size_t memory, bool ap
   }
 }
 
-Task<Attempt<>> WriteBack::write(InodePointer inode, std::optional<uint64_t> offset, Buffer bytes,
-                                 bool may_continue) {
+Task<Attempt<>> WriteBack::write(uint32_t user, InodePointer inode, std::optional<uint64_t> offset,
+                                 Buffer bytes, bool may_continue) {
   const std::shared_ptr<OpenState> state = inode->open;
   const uint64_t begin = offset ? *offset : shown_status(*inode).length;
   if (begin > limits::kFileBytesMax - bytes.size()) co_return refuse(EFBIG);
@@ -130,10 +131,12 @@ Task<Attempt<>> WriteBack::write(InodePointer inode, std::optional<uint64_t> off
   const size_t memory = bytes.size() + kBytesPerWrite;
   CO_TRY_VOID(co_await await_room(inode, memory, !offset));
   if (state->losses != losses) co_return refuse(state->last_error);
+  if (fence_.stops(user)) co_return refuse(metadata::Obstacle::kClaimLost);
 
   parts_.records.mark_dirty(inode->file.file);
   const uint64_t length = shown_status(*inode).length;
   Batch& batch = open_batch(inode);
+  batch.users.insert(user);
   budget_.take(memory);
   batch.memory_bytes += memory;
   batch.appends = !offset;
@@ -148,9 +151,11 @@ Task<Attempt<>> WriteBack::write(InodePointer inode, std::optional<uint64_t> off
   co_return Attempt<>();
 }
 
-void WriteBack::defer(const InodePointer& inode, const metadata::AttributeChange& change) {
+void WriteBack::defer(uint32_t user, const InodePointer& inode,
+                      const metadata::AttributeChange& change) {
   parts_.records.mark_dirty(inode->file.file);
   Batch& batch = open_batch(inode);
+  batch.users.insert(user);
   take_if_set(batch.attributes.owner, change.owner);
   take_if_set(batch.attributes.group, change.group);
   take_if_set(batch.attributes.mode, change.mode);
@@ -159,7 +164,8 @@ void WriteBack::defer(const InodePointer& inode, const metadata::AttributeChange
   batch.changed = parts_.env.wall_now();
 }
 
-Task<Attempt<uint64_t>> WriteBack::commit_now(InodePointer inode, Immediate change) {
+Task<Attempt<uint64_t>> WriteBack::commit_now(uint32_t user, InodePointer inode, Immediate change) {
+  if (fence_.stops(user)) co_return refuse(metadata::Obstacle::kClaimLost);
   OpenState& state = claims_.open(inode);
   seal(inode);
   const auto batch = std::make_shared<Batch>(parts_.env);
@@ -168,6 +174,7 @@ Task<Attempt<uint64_t>> WriteBack::commit_now(InodePointer inode, Immediate chan
   batch->attributes = std::move(change.attributes);
   batch->changed = parts_.env.wall_now();
   batch->is_awaited = true;
+  batch->users = {user};
   batch->closes = state.writing_handles == 0;
   if (batch->reshape) state.has_written = true;
   // If the caller is killed meanwhile, the kernel does not make this change in its pages.
@@ -190,6 +197,7 @@ void WriteBack::end_append(Inode& inode) {
 Task<Attempt<>> WriteBack::drain(InodePointer inode) {
   if (!inode->open || inode->open->batches.empty()) co_return Attempt<>();
   const BatchPointer last = inode->open->batches.back();
+  last->is_drained = true;
   while (!last->is_sealed && parts_.env.now() < last->unsealed_until)
     co_await parts_.env.sleep(kAppendPollEvery);
   if (!last->is_sealed) seal(inode);

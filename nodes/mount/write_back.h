@@ -4,8 +4,9 @@
 // outlasts any outage. When the cluster refuses a batch, the batches behind it fail, too, and the
 // FileRecords note the loss. Owned by the FileSystem; one thread; any number of calls at a time.
 
-#include "nodes/mount/claims.h"
 #include "nodes/mount/file_reads.h"
+#include "nodes/mount/locks/claims.h"
+#include "nodes/mount/locks/fence.h"
 #include "nodes/mount/memory_budget.h"
 #include "nodes/mount/merge_budget.h"
 #include "nodes/mount/payloads.h"
@@ -14,16 +15,16 @@ namespace dogfs::mount {
 
 class WriteBack {
  public:
-  WriteBack(MountParts& parts, ClusterCalls& calls, Claims& claims, FileReads& reads,
+  WriteBack(MountParts& parts, ClusterCalls& calls, Claims& claims, Fence& fence, FileReads& reads,
             size_t memory_bytes);
 
   // Takes the bytes, when there is room for them. Without an offset they go to the end of the file.
   // EDQUOT: they would exceed a quota. An append that `may_continue` is committed together with the
   // next append, if that comes soon.
-  Task<Attempt<>> write(InodePointer inode, std::optional<uint64_t> offset, Buffer bytes,
-                        bool may_continue);
+  Task<Attempt<>> write(uint32_t user, InodePointer inode, std::optional<uint64_t> offset,
+                        Buffer bytes, bool may_continue);
   // Adds attributes to the next commit of an open file.
-  void defer(const InodePointer& inode, const metadata::AttributeChange& change);
+  void defer(uint32_t user, const InodePointer& inode, const metadata::AttributeChange& change);
 
   // A change that is committed at once, behind all earlier changes. Gives the bytes of a copy.
   struct Immediate {
@@ -31,7 +32,7 @@ class WriteBack {
     InodePointer source = nullptr;  // of a copy, which gets the source's name when it is sent
     metadata::AttributeChange attributes = {};
   };
-  Task<Attempt<uint64_t>> commit_now(InodePointer inode, Immediate change);
+  Task<Attempt<uint64_t>> commit_now(uint32_t user, InodePointer inode, Immediate change);
 
   // Ends when all earlier changes are committed or lost. kUnavailable: the cluster was missing for
   // the mount's timeout, and the changes go on waiting.
@@ -40,8 +41,8 @@ class WriteBack {
   void close(const InodePointer& inode);
   // No more bytes of the file's last append will come.
   static void end_append(Inode& inode);
-  // Fails the batches that are not on their way, of all files.
-  void fail_all(int error);
+  // Fails the batches that are not on their way, in all files that these users have changed.
+  void fail_changes_of(const Users& users);
 
   // The status with the changes that are not committed.
   static metadata::InodeStatus shown_status(const Inode& inode);
@@ -76,6 +77,7 @@ class WriteBack {
   MountParts& parts_;
   ClusterCalls& calls_;
   Claims& claims_;
+  Fence& fence_;
   FileReads& reads_;
   Payloads payloads_;
   MemoryBudget budget_;

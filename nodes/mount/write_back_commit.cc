@@ -80,10 +80,13 @@ void WriteBack::fail_waiting(Inode& inode, Failure failure) {
   parts_.spawn(calls_.settle_caches(parts_.inodes.get(inode.file)));
 }
 
-void WriteBack::fail_all(int error) {
+void WriteBack::fail_changes_of(const Users& users) {
   const auto files = claims_.open_files();
   for (const auto& [id, inode] : files) {
-    if (!inode->open->batches.empty()) fail_waiting(*inode, Failure(error));
+    for (const BatchPointer& batch : inode->open->batches)
+      batch->is_fenced |= std::ranges::find_first_of(users, batch->users) != users.end();
+    if (std::ranges::any_of(inode->open->batches, &Batch::is_fenced))
+      fail_waiting(*inode, Failure(Obstacle::kClaimLost));
     claims_.close_if_idle(inode);
   }
 }
@@ -147,18 +150,16 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
                                                       metadata::WriteInode operation) {
   const std::shared_ptr<OpenState> state = inode->open;
   batch->waiting_since = std::min(batch->waiting_since, parts_.env.now());
-  if (!batch->settled.is_set()) CO_TRY_VOID(co_await claims_.confirm());
+  if (batch->is_fenced) co_return refuse(Obstacle::kClaimLost);
   if (batch->failure) co_return refuse(*batch->failure);
-  // A claim without locks guards nothing that its end could harm.
-  operation.claim = state->lock_owners.empty() ? InodeId() : state->claim;
   operation.writer = state->writer;
   std::vector<InodePointer> named{inode};
   if (batch->source) named.push_back(batch->source);
   const metadata::InodeStatus before = *inode->status;
   const Asked asked = parts_.inodes.now();
   state->is_committing = true;
-  auto done = co_await calls_.change(
-      named,
+  auto done = co_await fence_.change(
+      batch->users, named,
       [&]() -> metadata::Operation {
         operation.inode = inode->full_name();
         if (batch->source) operation.bytes->copied->source = batch->source->full_name();
@@ -168,10 +169,6 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   if (!done && done.error().is(Code::kUnknown) && persists(*batch))
     done = co_await find_outcome(inode, batch, before);
   state->is_committing = false;
-  if (done && done->obstacle == Obstacle::kClaimLost) {
-    claims_.lose(*inode, operation.claim);
-    co_return refuse(EIO);
-  }
   if (done) parts_.inodes.accept(*inode, done->layout, asked);
   const bool is_done = done && done->obstacle == Obstacle::kNone;
   const bool is_counted = is_done && (operation.bytes || batch->changed);

@@ -17,6 +17,7 @@ import console_browser  # noqa: E402
 from admin.browser import Administration  # noqa: E402, F401
 from console_cluster import Cluster  # noqa: E402, F401
 from console_files import Files  # noqa: E402, F401
+from console_mounts import Mounts  # noqa: E402, F401
 from console_users import Users  # noqa: E402, F401
 from sso import provider  # noqa: E402
 from sso.browser import SingleSignOn  # noqa: E402, F401

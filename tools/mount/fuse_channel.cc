@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <linux/fuse.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "core/env/compute.h"
@@ -33,6 +34,7 @@ FuseChannel::FuseChannel(net::Loop& loop, net::Process& process, Descriptor devi
 
 Task<Result<void>> FuseChannel::open(FuseShell& shell, Handshake& handshake) {
   shell_ = &shell;
+  handshake_ = &handshake;
   shell.keep_bytes = [this](ByteView bytes) { return keep(bytes); };
   fuse_args arguments = FUSE_ARGS_INIT(0, nullptr);
   ::fuse_opt_add_arg(&arguments, "dogfs");
@@ -101,7 +103,11 @@ Task<size_t> FuseChannel::receive() {
                          [this, op](error_code) { env_.operations().complete(op, {}); });
     });
     if (memory_.size() == 0) memory_ = MutableBuffer(kRequestBytesMax);
-    const ssize_t size = ::read(device_.native_handle(), memory_.data(), memory_.size());
+    auto& head = handshake_->last_request;
+    const std::array<iovec, 2> parts{
+        {{head.data(), head.size()}, {memory_.data() + head.size(), memory_.size() - head.size()}}};
+    const ssize_t size = ::readv(device_.native_handle(), parts.data(), parts.size());
+    std::memcpy(memory_.data(), head.data(), head.size());
     if (size > 0) co_return static_cast<size_t>(size);
     // ENOENT: the request was interrupted meanwhile.
     if (errno != EAGAIN && errno != EINTR && errno != ENOENT) co_return 0;
@@ -117,7 +123,13 @@ void FuseChannel::dispatch(void* request, size_t size) {
   ::fuse_session_process_buf(session_, &buffer);
 }
 
+// The last worker may have died before it noted that a file is closed, which ends a fence.
 Task<> FuseChannel::serve() {
+  fuse_in_header last{};
+  std::memcpy(&last, handshake_->last_request.data(), sizeof last);
+  if ((last.opcode == FUSE_FLUSH || last.opcode == FUSE_RELEASE) &&
+      last.len <= handshake_->last_request.size())
+    dispatch(handshake_->last_request.data(), last.len);
   for (size_t size = 0; (size = co_await receive()) > 0;) dispatch(memory_.data(), size);
 }
 
@@ -132,6 +144,12 @@ Buffer FuseChannel::keep(ByteView bytes) {
 Task<> FuseChannel::invalidate(mount::NodeNumber node, uint64_t offset) {
   co_await offload(env_.operations(), invalidations_, 0, [session = session_, node, offset] {
     return ::fuse_lowlevel_notify_inval_inode(session, node, static_cast<off_t>(offset), 0);
+  });
+}
+
+Task<> FuseChannel::forget_name(mount::NodeNumber directory, std::string name) {
+  co_await offload(env_.operations(), invalidations_, 0, [session = session_, directory, name] {
+    return ::fuse_lowlevel_notify_inval_entry(session, directory, name.c_str(), name.size());
   });
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 
@@ -31,6 +32,7 @@ class FuseChannel final : public mount::KernelCaches {
   Task<> serve();
 
   Task<> invalidate(mount::NodeNumber node, uint64_t offset) override;
+  Task<> forget_name(mount::NodeNumber directory, std::string name) override;
   void outdate(mount::NodeNumber node) override;
   void extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return maps_direct_files_; }
@@ -47,6 +49,7 @@ class FuseChannel final : public mount::KernelCaches {
   net::BlockingPool invalidations_;
   fuse_session* session_ = nullptr;
   FuseShell* shell_ = nullptr;
+  Handshake* handshake_ = nullptr;
   bool maps_direct_files_ = false;
   MutableBuffer memory_;
 };

@@ -17,6 +17,8 @@ namespace dogfs::tool {
 struct Handshake {
   std::array<char, 512> bytes;
   size_t size;
+  // The beginning of the request that a worker has read last; a flush and a release fit whole.
+  alignas(uint64_t) std::array<char, 64> last_request;
 };
 
 // Says why this user cannot mount on this machine, and what to do.

@@ -15,9 +15,10 @@ namespace {
 void set_lock(fuse_req_t request, const fuse_file_info& file, metadata::FileLock lock, bool waits) {
   FuseShell& shell = shell_of(request);
   const mount::HandleNumber handle = FuseShell::own_handle(file);
+  if (lock.whole) lock.process = caller_of(request).thread;
   const auto interrupt = waits ? std::make_shared<Event>(shell.env) : nullptr;
   shell.answer({.request = request, .name = "lock", .handle = handle, .interrupt = interrupt},
-               shell.files.lock(handle, lock, interrupt.get()));
+               shell.files.lock(caller_of(request), handle, lock, interrupt.get()));
 }
 
 }  // namespace

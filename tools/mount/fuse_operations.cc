@@ -117,17 +117,20 @@ void on_symlink(fuse_req_t request, const char* target, fuse_ino_t parent, const
 
 void on_link(fuse_req_t request, fuse_ino_t node, fuse_ino_t parent, const char* name) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "link", parent, node}, shell.files.link(node, parent, name), reply_entry);
+  shell.answer({request, "link", parent, node},
+               shell.files.link(caller_of(request), node, parent, name), reply_entry);
 }
 
 void on_unlink(fuse_req_t request, fuse_ino_t parent, const char* name) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "unlink", parent}, shell.files.remove(parent, name, false));
+  shell.answer({request, "unlink", parent},
+               shell.files.remove(caller_of(request), parent, name, false));
 }
 
 void on_rmdir(fuse_req_t request, fuse_ino_t parent, const char* name) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "rmdir", parent}, shell.files.remove(parent, name, true));
+  shell.answer({request, "rmdir", parent},
+               shell.files.remove(caller_of(request), parent, name, true));
 }
 
 void on_rename(fuse_req_t request, fuse_ino_t parent, const char* name, fuse_ino_t to_parent,
@@ -136,8 +139,9 @@ void on_rename(fuse_req_t request, fuse_ino_t parent, const char* name, fuse_ino
   if (flags != 0 && flags != RENAME_NOREPLACE)
     ::fuse_reply_err(request, EINVAL);
   else
-    shell.answer({request, "rename", parent, to_parent},
-                 shell.files.rename(parent, name, to_parent, to_name, flags != 0));
+    shell.answer(
+        {request, "rename", parent, to_parent},
+        shell.files.rename(caller_of(request), parent, name, to_parent, to_name, flags != 0));
 }
 
 void on_readlink(fuse_req_t request, fuse_ino_t node) {
@@ -208,7 +212,8 @@ void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat* values, int to
   FuseShell& shell = shell_of(request);
   const mount::HandleNumber handle = file == nullptr ? 0 : FuseShell::own_handle(*file);
   const mount::StatChange change = stat_change_of(*values, to_set, shell.env.wall_now());
-  shell.answer({request, "setattr", node}, shell.files.set_stat(node, change, handle), reply_stat);
+  shell.answer({request, "setattr", node},
+               shell.files.set_stat(caller_of(request), node, change, handle), reply_stat);
 }
 
 void on_access(fuse_req_t request, fuse_ino_t node, int mask) {
@@ -259,7 +264,8 @@ void on_setxattr(fuse_req_t request, fuse_ino_t node, const char* name, const ch
 
 void on_removexattr(fuse_req_t request, fuse_ino_t node, const char* name) {
   FuseShell& shell = shell_of(request);
-  shell.answer({request, "removexattr", node}, shell.files.set_xattr(node, name, {}, {}));
+  shell.answer({request, "removexattr", node},
+               shell.files.set_xattr(node, name, {}, {}, caller_of(request)));
 }
 
 // --- Open files ---
@@ -330,6 +336,7 @@ void on_write(fuse_req_t request, fuse_ino_t /*node*/, const char* bytes, size_t
 
 void on_flush(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
+  shell.files.note_flush(FuseShell::own_handle(*file), file->lock_owner);
   shell.answer({.request = request, .name = "flush", .handle = FuseShell::own_handle(*file)},
                shell.files.flush(FuseShell::own_handle(*file), file->lock_owner));
 }
@@ -346,6 +353,7 @@ Task<Outcome<>> without_errors(Task<> work) {
 
 void on_release(fuse_req_t request, fuse_ino_t /*node*/, fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
+  shell.files.note_release(FuseShell::own_handle(*file));
   std::optional<uint64_t> flock_owner;
   if (file->flock_release) flock_owner = file->lock_owner;
   // Releases that wait for the cluster would use up the kernel's requests for reading ahead.

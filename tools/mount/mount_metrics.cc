@@ -28,6 +28,10 @@ std::string mount_metrics_text(const FuseShell& shell) {
               now.merged_bytes);
   metrics.add("dogfs_mount_lost_claims_total", "Claims on open files that the cluster ended.",
               now.lost_claims);
+  metrics.add("dogfs_mount_regained_locks_total", "Locks that were restored under a new claim.",
+              now.regained_locks);
+  metrics.add("dogfs_mount_lost_locks_total", "Locks that were lost, and fenced their user.",
+              now.lost_locks);
   metrics.add("dogfs_mount_invalidations_total", "Files whose cached pages were dropped.",
               now.invalidations);
   metrics.add("dogfs_mount_read_bytes_total", "Bytes given to the kernel.", now.read_bytes);

@@ -21,6 +21,7 @@
 #include "nodes/mount/handover.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/mount/directory_lock_watch.h"
 #include "tools/mount/fuse_device.h"
 #include "tools/mount/mount_table.h"
 #include "tools/mount/reports.h"
@@ -78,6 +79,8 @@ class MountSupervisor {
     // Handles end with their connection. Lost writes have yet to be reported.
     auto& handles = memory_.handover.handles;
     handles.for_each([&handles](uint32_t slot, const auto&) { handles.remove(slot); });
+    auto& locks = memory_.handover.locks;
+    locks.for_each([&locks](uint32_t slot, const auto&) { locks.remove(slot); });
     entry_ = find_mount(plan_.directory);
     listener_.close();
     if (entry_) listener_ = listen_for_unmounts(entry_->device);
@@ -136,6 +139,7 @@ class MountSupervisor {
         return status;
       }
       if (stop_by_ && SupervisorClock::now() > *stop_by_) ::kill(worker_, SIGKILL);
+      if (entry_) directory_locks_.look(*entry_, log_);
       const bool is_stuck = has_only_threads_left(worker_);
       if (is_stuck && was_stuck) {
         if (entry_) abort_mount(*entry_);
@@ -183,6 +187,7 @@ class MountSupervisor {
   Descriptor device_;
   Descriptor listener_;
   std::optional<MountEntry> entry_;
+  DirectoryLockWatch directory_locks_;
   pid_t worker_ = 0;
   uint16_t generation_ = 0;
   SupervisorClock::time_point started_;

@@ -7,6 +7,7 @@
 
 #include <boost/asio/signal_set.hpp>
 #include <sys/prctl.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "core/env/event.h"
@@ -33,6 +34,7 @@ constexpr size_t kAccountThreadsMax = 16;
 class NoKernel final : public mount::KernelCaches {
  public:
   Task<> invalidate(mount::NodeNumber /*node*/, uint64_t /*offset*/) override { co_return; }
+  Task<> forget_name(mount::NodeNumber /*directory*/, std::string /*name*/) override { co_return; }
   void outdate(mount::NodeNumber /*node*/) override {}
   void extend(mount::NodeNumber /*node*/, uint64_t /*length*/) override {}
   bool maps_direct_files() const override { return false; }
@@ -59,6 +61,8 @@ mount::MountOptions options_of(const MountPlan& plan, uint16_t generation,
   mount::MountOptions options = plan.options;
   options.takes_over = generation > 0;
   options.handover = &handover;
+  options.mount_point = plan.directory.string();
+  if (utsname machine{}; ::uname(&machine) == 0) options.host = machine.nodename;
   return options;
 }
 

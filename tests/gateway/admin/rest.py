@@ -165,6 +165,12 @@ class Administration(BucketCase):
         self.ask("GET", question + name + "&condition=nonsense", status=400)
         self.ask("GET", question + name, status=403, **lister.rest)
 
+    def test_only_a_listed_mount_is_evicted(self) -> None:
+        self.assertEqual(self.ask("GET", "/mounts").json,
+                         {"mounts": [], "locks": [], "incomplete": ""})
+        for body, status in (({}, 400), ({"mount": "-1"}, 400), ({"mount": "1"}, 404)):
+            self.ask("POST", "/mounts/evict", body, status)
+
     def test_tokens_are_told_once(self) -> None:
         for wrong in ({"role": "gateway"}, {"role": "meta", "seconds": 0},
                       {"role": "meta", "seconds": 2**63}):

@@ -110,6 +110,14 @@ Task<> Kernel::invalidate(mount::NodeNumber node, uint64_t offset) {
   while (!inode->reads.empty() && *inode->reads.begin() < now) co_await inode->changed.wait();
 }
 
+Task<> Kernel::forget_name(mount::NodeNumber directory, std::string name) {
+  const auto found = inodes_.find(directory);
+  if (found == inodes_.end()) co_return;
+  const Locked locked = co_await lock_inode(found->second);
+  dentries_.erase({directory, name});
+  outdate_stat(*locked);
+}
+
 void Kernel::outdate(mount::NodeNumber node) {
   if (const auto found = inodes_.find(node); found != inodes_.end()) outdate_stat(*found->second);
 }
@@ -182,7 +190,7 @@ SystemCall<Node> Kernel::make(Node directory, std::string name, mount::NewInode 
 SystemCall<> Kernel::link(Node node, Node directory, std::string name) {
   const Locked locked = co_await lock_inode(directory);
   const uint64_t asked = version_;
-  CO_TRY(entry, co_await files_.link(node->number, directory->number, name));
+  CO_TRY(entry, co_await files_.link(caller(0), node->number, directory->number, name));
   CHECK(entry.node == node->number, "a link to {} is {}", node->number, entry.node);
   keep_name(directory, std::move(name), hold(entry, asked), entry.valid_for);
   outdate_stat(*directory);
@@ -191,7 +199,7 @@ SystemCall<> Kernel::link(Node node, Node directory, std::string name) {
 
 SystemCall<> Kernel::remove(Node directory, std::string name, bool is_directory) {
   const Locked locked = co_await lock_inode(directory);
-  const auto removed = co_await files_.remove(directory->number, name, is_directory);
+  const auto removed = co_await files_.remove(caller(0), directory->number, name, is_directory);
   drop_name(directory, name);
   outdate_stat(*directory);
   co_return removed;
@@ -202,7 +210,8 @@ SystemCall<> Kernel::rename(Node from, std::string name, Node to, std::string to
   const Locked first = co_await lock_inode(from->number < to->number ? from : to);
   Locked second;
   if (from != to) second = co_await lock_inode(from->number < to->number ? to : from);
-  const auto moved = co_await files_.rename(from->number, name, to->number, to_name, no_replace);
+  const auto moved =
+      co_await files_.rename(caller(0), from->number, name, to->number, to_name, no_replace);
   drop_name(from, name);
   drop_name(to, to_name);
   outdate_stat(*from);
@@ -249,7 +258,7 @@ SystemCall<mount::Stat> Kernel::renew_stat(Node node, mount::HandleNumber handle
 SystemCall<> Kernel::set_stat(Node node, mount::StatChange change, mount::HandleNumber handle) {
   const Locked locked = co_await lock_inode(node);
   if (change.length) CO_TRY_VOID(co_await write_dirty_pages(node));
-  const auto changed = co_await files_.set_stat(node->number, change, handle);
+  const auto changed = co_await files_.set_stat(caller(0), node->number, change, handle);
   outdate_stat(*node);
   if (change.length) drop_pages(*node);
   CO_TRY_VOID(changed);

@@ -129,6 +129,7 @@ class Kernel : private mount::KernelCaches {
   using Locked = std::unique_ptr<KernelInode, Unlock>;
 
   Task<> invalidate(mount::NodeNumber node, uint64_t offset) override;
+  Task<> forget_name(mount::NodeNumber directory, std::string name) override;
   void outdate(mount::NodeNumber node) override;
   void extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return traits_.maps_direct_files; }

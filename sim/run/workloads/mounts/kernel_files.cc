@@ -215,13 +215,14 @@ Task<> Kernel::interrupt_after(Env& env, Duration patience, Event* signal) {
 
 Task<> Kernel::await_lock(Descriptor file, metadata::FileLock lock, Event* signal,
                           mount::Outcome<>* outcome) {
-  *outcome = co_await files_.lock(file.opened.handle, lock, signal);
+  *outcome = co_await files_.lock(caller(file.process), file.opened.handle, lock, signal);
 }
 
 // A lock of flock(2) belongs to the description, and a range to the process.
 SystemCall<> Kernel::lock(Descriptor file, metadata::FileLock lock, Duration patience) {
   lock.owner = lock.whole ? file.opened.handle : file.process;
-  if (patience == 0s) co_return co_await files_.lock(file.opened.handle, lock, nullptr);
+  if (patience == 0s)
+    co_return co_await files_.lock(caller(file.process), file.opened.handle, lock, nullptr);
   Event signal(env_);
   mount::Outcome<> outcome;
   co_await nursery(env_, [&](Nursery& children) {

@@ -1,7 +1,6 @@
-#include "nodes/mount/claims.h"
+#include "nodes/mount/locks/claims.h"
 
-#include "core/base/mutation.h"
-#include "core/namespace/api/path.h"
+#include "nodes/client/lease/lease.h"
 #include "nodes/mount/errors.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/session.h"
@@ -27,10 +26,9 @@ OpenState& Claims::open(const InodePointer& inode) {
 void Claims::close_if_idle(const InodePointer& inode) {
   const std::shared_ptr<OpenState> state = inode->open;
   if (!state || state->handles > 0 || !state->batches.empty() || state->last_sealed ||
-      state->is_claiming)
+      state->is_claiming || !state->former_claims.empty() || state->last_unlock)
     return;
   if (state->claim) parts_.spawn(release(claim_of(*inode)));
-  lost_owners_ -= state->lost_owners.size();
   inode->open = nullptr;
   open_.erase(InodeId(inode->file.file));
 }
@@ -38,7 +36,8 @@ void Claims::close_if_idle(const InodePointer& inode) {
 // A claim that is not released expires.
 Task<> Claims::release(metadata::FileHandle claim) {
   ++parts_.counts.entries;
-  co_await parts_.puts.session.execute(metadata::AbandonUpload{claim, metadata::kClaimEpoch});
+  nodes::Lease lease(parts_.puts.leases(), claim, metadata::kClaimEpoch);
+  co_await lease.abandon();
 }
 
 Task<> Claims::release_all() {
@@ -59,15 +58,14 @@ Task<Attempt<>> Claims::claim(InodePointer inode) {
   state->is_claiming = true;
   const Instant asked = parts_.env.now();
   // A claim changes no byte, so an outcome that is unknown only leaves a claim that expires.
-  const auto made = co_await calls_.change(
+  const auto made = co_await send(
       {inode}, [&]() -> metadata::Operation { return metadata::ClaimFile{inode->full_name()}; });
   state->is_claiming = false;
   state->claim_changed.notify();
-  state->is_gone = !made && made.error() == ESTALE;
+  state->is_gone = !made && made.error().is(metadata::Obstacle::kStale);
   if (made) {
     state->claim = made->claim.file;
     state->claim_confirmed = asked;
-    oldest_confirmation_ = std::min(oldest_confirmation_.value_or(asked), asked);
   }
   close_if_idle(inode);
   if (!made) co_return refuse(made.error());
@@ -76,80 +74,53 @@ Task<Attempt<>> Claims::claim(InodePointer inode) {
 
 Task<> Claims::claim_quietly(InodePointer inode) { std::ignore = co_await claim(std::move(inode)); }
 
-void Claims::lose(Inode& inode, InodeId claim) {
-  if (!inode.open || inode.open->claim != claim) return;
-  OpenState& state = *inode.open;
-  parts_.spawn(release(claim_of(inode)));
-  state.claim = {};
-  ++parts_.counts.lost_claims;
-  if (state.lock_owners.empty()) return;
-  parts_.env.log().warning(
-      "the locks on {} are lost, because the cluster did not hear this mount; the mount refuses "
-      "changes until their programs have unlocked or closed that file",
-      metadata::shown(inode.path()));
-  ++state.lost_locks;
-  for (const auto& owner : std::exchange(state.lock_owners, {}))
-    if (state.lost_owners.insert(owner).second) ++lost_owners_;
-  on_loss_();
+Task<Attempt<metadata::InodeChanged>> Claims::send(std::vector<InodePointer> named,
+                                                   ClusterCalls::Maker make, bool persists) {
+  if (parts_.handover.is_evicted) co_return refuse(metadata::Obstacle::kEvicted);
+  auto done = co_await calls_.change(std::move(named), std::move(make), persists);
+  if (!done && done.error().is(metadata::Obstacle::kEvicted)) note_eviction();
+  co_return done;
 }
 
-void Claims::give_up(Inode& inode, const metadata::FileLock& request) {
-  if (inode.open && releases_all(request))
-    lost_owners_ -= inode.open->lost_owners.erase({request.owner, request.whole});
+void Claims::note_eviction() {
+  if (std::exchange(parts_.handover.is_evicted, true)) return;
+  parts_.env.log().error(
+      "an administrator has evicted this mount; it refuses all changes until it is unmounted and "
+      "mounted again");
+  for (const auto& [id, inode] : open_) replace(inode, inode->open->claim);
 }
 
-Task<Attempt<>> Claims::confirm() {
-  if (is_fenced() && !MUTANT("M501")) co_return refuse(EIO);
-  const Instant overdue = parts_.env.now() - kRenewalsOverdue * parts_.options.renew_every;
-  if (!oldest_confirmation_ || *oldest_confirmation_ > overdue || MUTANT("M501"))
-    co_return Attempt<>();
-  const auto is_overdue = [overdue](const InodePointer& inode) {
-    const OpenState* state = inode->open.get();
-    return state != nullptr && state->claim && !state->lock_owners.empty() &&
-           state->claim_confirmed <= overdue;
-  };
-  Held held;
-  oldest_confirmation_.reset();
-  for (const auto& [id, inode] : open_) {
-    if (is_overdue(inode)) held.emplace(claim_of(*inode), inode);
-    if (const Instant confirmed = inode->open->claim_confirmed; inode->open->claim)
-      oldest_confirmation_ = std::min(oldest_confirmation_.value_or(confirmed), confirmed);
-  }
-
-  co_await renew(held);
-  // Locks that cannot be confirmed are given up, so that a lost group holds up one change only.
-  for (const auto& [claim, inode] : held)
-    if (is_overdue(inode)) lose(*inode, claim.file);
-  if (is_fenced()) co_return refuse(EIO);
-  co_return Attempt<>();
+bool Claims::is_overdue(const OpenState& state) const {
+  return parts_.env.now() - state.claim_confirmed >= kRenewalsOverdue * parts_.options.renew_every;
 }
 
 // The claims before the one that an answer names are renewed. The rest are sent again.
-Task<> Claims::renew(Held held) {
+Task<Attempt<>> Claims::renew(Held held) {
   while (!held.empty()) {
     metadata::RenewClaims renewal;
     for (auto at = held.begin();
          at != held.end() && renewal.claims.size() < limits::kClaimsPerEntry; ++at)
       renewal.claims.push_back(at->first);
     const Instant asked = parts_.env.now();
-    const auto done = co_await calls_.change({}, [&]() -> metadata::Operation { return renewal; });
-    if (!done) co_return;
+    const auto done = co_await send({}, [&]() -> metadata::Operation { return renewal; });
+    if (!done) co_return refuse(done.error());
     for (const metadata::FileHandle claim : renewal.claims) {
       const bool is_named = claim == done->claim;
       if (is_named && done->obstacle == metadata::Obstacle::kOtherGroup &&
           claim != renewal.claims.front())
         break;
       const InodePointer inode = held.extract(claim).mapped();
-      if (is_named && done->obstacle == metadata::Obstacle::kClaimLost) lose(*inode, claim.file);
+      if (is_named && done->obstacle == metadata::Obstacle::kClaimLost) replace(inode, claim.file);
       if (is_named) break;
       if (inode->open && inode->open->claim == claim.file)
         inode->open->claim_confirmed = std::max(inode->open->claim_confirmed, asked);
     }
   }
+  co_return Attempt<>();
 }
 
 Task<> Claims::renew_group(GroupId group, Held held) {
-  co_await renew(std::move(held));
+  std::ignore = co_await renew(std::move(held));
   renewing_.erase(group);
 }
 

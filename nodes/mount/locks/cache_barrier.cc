@@ -1,0 +1,138 @@
+#include "nodes/mount/locks/cache_barrier.h"
+
+#include <algorithm>
+
+#include "core/env/alarm.h"
+#include "core/env/cancel_scope.h"
+#include "nodes/mount/translation/escaped_names.h"
+
+namespace dogfs::mount {
+namespace {
+
+// The kernel counts in ticks, from when the caller wakes up.
+constexpr Duration kKernelCacheSlack = 100ms;
+// Older names are left to expire, which takes about as long as asking for them.
+constexpr size_t kCheckedNamesMax = 2048;
+constexpr size_t kChecksInFlightMax = 32;
+// A metadata group that is down must not stop the locks of all other groups.
+constexpr Duration kOpenFilesCheckedWithin = 10s;
+
+Task<> run_next_checks(const std::vector<std::function<Task<>()>>* checks, size_t* next) {
+  while (*next < checks->size()) co_await (*checks)[(*next)++]();
+}
+
+}  // namespace
+
+Entry CacheBarrier::lend(NodeNumber directory, std::string name, Entry entry, Instant asked) {
+  if (!parts_.inodes.may_cache(asked)) entry.valid_for = entry.stat.valid_for = {};
+  note_name(directory, std::move(name), entry.node);
+  return entry;
+}
+
+void CacheBarrier::note_name(NodeNumber directory, std::string name, NodeNumber node) {
+  const Instant now = parts_.env.now();
+  if (now - swept_ >= parts_.options.cache_for) drop_expired();
+  const Cached cached{node, now + parts_.options.cache_for + kKernelCacheSlack};
+  const Cached before = std::exchange(cached_[{directory, std::move(name)}], cached);
+  // A node's attributes outlive the name that they came with.
+  if (before.node != 0 && before.node != node) note_stat(before.node);
+}
+
+void CacheBarrier::note_move(NodeNumber directory, const std::string& name, NodeNumber to_directory,
+                             std::string to_name) {
+  const auto moved = cached_.extract({directory, name});
+  note_name(to_directory, std::move(to_name), moved ? moved.mapped().node : 0);
+}
+
+void CacheBarrier::drop_expired() {
+  swept_ = parts_.env.now();
+  std::erase_if(cached_, [this](const auto& name) { return name.second.until <= swept_; });
+}
+
+Task<> CacheBarrier::pass(InodePointer current) {
+  parts_.inodes.outdate_all();
+  co_await nursery(parts_.env, [&](Nursery& children) {
+    children.spawn(check_names());
+    children.spawn(check_open_files(current));
+    return children.join();
+  });
+}
+
+Task<> CacheBarrier::run_until(Instant deadline, Checks checks) {
+  size_t next = 0;
+  CancelScope scope(parts_.env);
+  const Alarm late(parts_.env, deadline, [&scope] { scope.cancel(); });
+  co_await scope.run(nursery(parts_.env, [&](Nursery& lanes) {
+    for (size_t lane = 0; lane < std::min(checks.size(), kChecksInFlightMax); ++lane)
+      lanes.spawn(run_next_checks(&checks, &next));
+    return lanes.join();
+  }));
+}
+
+Task<> CacheBarrier::check_names() {
+  drop_expired();
+  std::multimap<Instant, const Name*, std::greater<>> newest_first;
+  for (const auto& [name, cached] : cached_)
+    if (cached.node != 0) newest_first.emplace(cached.until, &name);
+  Checks checks;
+  for (const auto& [until, name] : newest_first) {
+    if (checks.size() == kCheckedNamesMax) {
+      checks.emplace_back([this, until] { return parts_.env.sleep_until(until); });
+      break;
+    }
+    checks.emplace_back(
+        [this, key = *name, cached = cached_.at(*name)] { return check_name(key, cached); });
+  }
+  if (!checks.empty()) co_await run_until(newest_first.begin()->first, std::move(checks));
+}
+
+// Dropping a name also detaches the mounts below it and breaks getcwd(3) there. So only a name that
+// is known to have changed is dropped.
+Task<> CacheBarrier::check_name(Name name, Cached cached) {
+  parts_.kernel.outdate(cached.node);
+  const auto directory = parts_.inodes.held(name.first);
+  if (name.second.empty() || !directory) co_return;
+  const auto found = co_await calls_.look_up(*directory, name.second);
+  if (found && parts_.inodes.number_of(**found) == cached.node) co_return;
+  if (!found && found.error().is_transient())
+    co_return co_await parts_.env.sleep_until(cached.until);
+  const auto is_cached = [&] {
+    const auto latest = cached_.find(name);
+    return latest != cached_.end() && latest->second.node == cached.node;
+  };
+  if (!is_cached()) co_return;
+  co_await parts_.kernel.forget_name(name.first, local_name(name.second));
+  if (is_cached() && cached_.at(name).until == cached.until) cached_.erase(name);
+}
+
+// Mappings and sendfile(2) use the kernel's pages and length without asking the mount.
+Task<> CacheBarrier::check_open_files(InodePointer current) {
+  std::map<InodeId, InodePointer> unchecked;
+  Checks checks;
+  for (const auto& [id, inode] : claims_.open_files()) {
+    const OpenState& state = *inode->open;
+    const bool is_read = state.handles > state.writing_handles || state.mappable_handles > 0;
+    if (inode == current || !is_read) continue;
+    unchecked.emplace(id, inode);
+    checks.emplace_back([this, inode, &unchecked] { return check_open_file(inode, &unchecked); });
+  }
+  const std::map<InodeId, InodePointer> files = unchecked;
+  co_await run_until(parts_.env.now() + kOpenFilesCheckedWithin, std::move(checks));
+  for (const auto& [id, inode] : files) {
+    if (unchecked.contains(id)) {
+      ++inode->foreign_changes;
+      if (inode->open) inode->open->places = nullptr;
+    }
+    co_await calls_.settle_caches(inode);
+  }
+}
+
+// During a commit, the change of another mount looks like this mount's own.
+Task<> CacheBarrier::check_open_file(InodePointer inode,
+                                     std::map<InodeId, InodePointer>* unchecked) {
+  if (!co_await calls_.inspect(inode)) co_return;
+  if (inode->open && inode->open->is_committing && !co_await writes_.drain(inode)) co_return;
+  unchecked->erase(inode->file.file);
+}
+
+}  // namespace dogfs::mount

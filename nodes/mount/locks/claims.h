@@ -1,0 +1,69 @@
+#pragma once
+// Claims: keeps a claim on each file that has locks, or has been open for a while, and renews them
+// by one entry for each group (core/namespace/rules/posix/README.md). A file that is opened and
+// closed at once costs no entry. Owned by the FileSystem, which runs run(); one thread.
+
+#include <functional>
+#include <map>
+#include <set>
+
+#include "nodes/mount/cluster_calls.h"
+#include "nodes/mount/locks/lock_table.h"
+#include "nodes/mount/open_state.h"
+
+namespace dogfs::mount {
+
+class Claims {
+ public:
+  // `on_loss` must fail the changes of the holder's users that are not committed.
+  using LossHandler = std::function<void(const LockHolder&)>;
+  Claims(MountParts& parts, ClusterCalls& calls, LockTable& table, LossHandler on_loss)
+      : parts_(parts), calls_(calls), table_(table), on_loss_(std::move(on_loss)) {}
+
+  // Gives the inode an OpenState if it has none.
+  OpenState& open(const InodePointer& inode);
+  // Drops the OpenState and its claim, if it has neither handles nor changes.
+  void close_if_idle(const InodePointer& inode);
+  const std::map<InodeId, InodePointer>& open_files() const { return open_; }
+
+  Task<Attempt<>> claim(InodePointer inode);
+  // The claim has ended, or a request under it has an unknown outcome. In the background, its locks
+  // are regained under a new claim, or are lost.
+  void replace(const InodePointer& inode, InodeId claim);
+  // Ends when the file has no locks left to regain. kUnavailable at the deadline.
+  Task<Attempt<>> await_replaced(InodePointer inode, Instant deadline);
+  bool can_regain() const;
+  // The claim has not been renewed for so long that it may end at any moment.
+  bool is_overdue(const OpenState& state) const;
+  using Held = std::map<metadata::FileHandle, InodePointer>;  // by claim
+  Task<Attempt<>> renew(Held held);
+
+  // As ClusterCalls::change(), and notices an eviction.
+  Task<Attempt<metadata::InodeChanged>> send(std::vector<InodePointer> named,
+                                             ClusterCalls::Maker make, bool persists = false);
+  void note_eviction();
+
+  Task<> run();
+  // Ends all claims, as far as the cluster answers.
+  Task<> release_all();
+
+ private:
+  Task<> claim_quietly(InodePointer inode);
+  Task<> release(metadata::FileHandle claim);
+  Task<> renew_group(GroupId group, Held held);
+
+  // In claims_regaining.cc. False: try again.
+  Task<> regain(InodePointer inode);
+  Task<bool> try_regain(InodePointer inode);
+  Task<bool> try_regain_for(InodePointer inode, HolderPointer holder, InodeId claim);
+  void lose(const InodePointer& inode, const HolderPointer& holder, std::string_view cause);
+
+  MountParts& parts_;
+  ClusterCalls& calls_;
+  LockTable& table_;
+  const LossHandler on_loss_;
+  std::map<InodeId, InodePointer> open_;
+  std::set<GroupId> renewing_;
+};
+
+}  // namespace dogfs::mount

@@ -1,0 +1,36 @@
+#pragma once
+// Fence: sends a mount's changes on the condition that their users still hold all their locks. A
+// lock may guard any file, as a database's lock guards its journal. Owned by the FileSystem; one
+// thread; any number of calls at a time, which may be cancelled.
+
+#include <vector>
+
+#include "nodes/mount/locks/claims.h"
+
+namespace dogfs::mount {
+
+class Fence {
+ public:
+  Fence(MountParts& parts, Claims& claims, const LockTable& table)
+      : parts_(parts), claims_(claims), table_(table) {}
+
+  // A program of this user believes in a lock that is lost, or the mount is evicted.
+  bool stops(uint32_t user) const { return table_.is_fenced(user); }
+  // As ClusterCalls::change(). It waits for locks that are being regained. Obstacle::kClaimLost, as
+  // a failure: a user is fenced, and nothing has changed.
+  Task<Attempt<metadata::InodeChanged>> change(Users users, std::vector<InodePointer> named,
+                                               ClusterCalls::Maker make, bool persists = false);
+
+ private:
+  // The claims of the users' locks. None is being replaced, and those that no entry names are
+  // fresh.
+  Task<Attempt<Claims::Held>> confirmed_claims(Users users, Instant deadline);
+  size_t guards_max() const;
+  void add_guards(const Claims::Held& held, metadata::Operation& operation) const;
+
+  MountParts& parts_;
+  Claims& claims_;
+  const LockTable& table_;
+};
+
+}  // namespace dogfs::mount

@@ -1,0 +1,72 @@
+#pragma once
+// FileLocks: flock(2) and the byte ranges of fcntl(2), across mounts. The cluster keeps the locks,
+// under the file's claim. A lock is released only after the changes that it guards are committed,
+// and is granted only after the caches show the changes of its earlier holders. Owned by the
+// FileSystem; one thread. The locks that it takes name no claim.
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "nodes/mount/locks/cache_barrier.h"
+#include "nodes/mount/write_back.h"
+
+namespace dogfs::mount {
+
+class FileLocks {
+ public:
+  FileLocks(MountParts& parts, ClusterCalls& calls, Claims& claims, LockTable& table,
+            WriteBack& writes, CacheBarrier& barrier)
+      : parts_(parts),
+        calls_(calls),
+        claims_(claims),
+        table_(table),
+        writes_(writes),
+        barrier_(barrier) {}
+
+  struct Request {
+    InodePointer inode;
+    HolderPointer holder;
+    metadata::FileLock lock;
+  };
+  // With `interrupt` it waits for the lock: EINTR once that event is set, and EDEADLK if the wait
+  // would close a cycle within this mount. Without, EAGAIN.
+  Task<Attempt<>> acquire(Request request, Event* interrupt);
+  // The unlock goes on in the background, however long the cluster is away. EIO: the lock was lost
+  // before, or the cluster has not answered within the mount's timeout.
+  Task<Attempt<>> unlock(Request request);
+  // The first lock in the way; its process is 0 if another mount has it.
+  Task<Attempt<std::optional<metadata::FileLock>>> test(InodePointer inode,
+                                                        metadata::FileLock lock);
+
+  // As unlock(), without the wait. Later requests for locks of the file wait for it.
+  struct Unlock {
+    explicit Unlock(Env& env) : ended(env) {}
+    Event ended;
+    Attempt<> outcome;
+  };
+  std::shared_ptr<Unlock> begin_unlock(const Request& request);
+
+ private:
+  Instant deadline() const { return parts_.env.now() + parts_.options.timeout; }
+  Task<> run_unlock(Request request, std::shared_ptr<Unlock> unlock, std::shared_ptr<Event> before);
+  Task<Attempt<>> await_unlocks(InodePointer inode);
+  Task<Attempt<>> commit_guarded_changes(Request request);
+  Task<Attempt<>> try_lock(Request request);
+  Task<Attempt<>> await_lock(Request request, Event* interrupt);
+  bool closes_cycle(const Request& request) const;
+  Task<Attempt<>> await_turn(InodePointer inode, Instant deadline);
+  Task<Attempt<>> send(Request request);
+  void take_answer(const Request& request, metadata::InodeChanged answer, Asked asked);
+
+  MountParts& parts_;
+  ClusterCalls& calls_;
+  Claims& claims_;
+  LockTable& table_;
+  WriteBack& writes_;
+  CacheBarrier& barrier_;
+  std::multimap<uint64_t, Request> waiting_;  // by owner
+};
+
+}  // namespace dogfs::mount

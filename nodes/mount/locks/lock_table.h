@@ -1,0 +1,73 @@
+#pragma once
+// LockTable: the locks of a mount's programs, and the users who are fenced because a lock is lost
+// (README.md). It keeps its holders in the Handover, and begins with those of a crashed worker,
+// whose locks are lost. Owned by the FileSystem; one thread.
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <vector>
+
+#include "nodes/mount/handover.h"
+
+namespace dogfs::mount {
+
+using Users = std::set<uint32_t>;
+
+// One owner of locks in one file. Its ranges name no claim.
+struct LockHolder {
+  LockRecord record;
+  uint32_t slot = 0;
+  Instant since = {};
+  std::vector<metadata::FileLock> believed = {};  // by the program
+  std::vector<metadata::FileLock> granted = {};   // by the cluster; an unlock arrives there later
+  bool is_lost = false;                           // until the program has unlocked all ranges
+  uint32_t requests = 0;                          // in progress
+
+  Users users() const { return {record.users.begin(), record.users.end()}; }
+  bool is_of(const Users& users) const {
+    return users.contains(record.users[0]) || users.contains(record.users[1]);
+  }
+};
+using HolderPointer = std::shared_ptr<LockHolder>;
+
+class LockTable {
+ public:
+  explicit LockTable(Handover& handover);
+
+  // Null if the lock's owner has no locks in the file.
+  HolderPointer find(InodeId file, const metadata::FileLock& lock) const;
+  // Null: the table is full.
+  HolderPointer find_or_add(const LockRecord& record, Instant now);
+  std::vector<HolderPointer> holders_of(InodeId file) const;
+  // The files in which the cluster has granted locks to these users.
+  std::set<InodeId> locked_files(const Users& users) const;
+  // Call it after each change of a holder. It drops a holder without locks and requests.
+  void save(const HolderPointer& holder);
+  // The program takes this lock, or this unlock, for done.
+  void believe(const HolderPointer& holder, const metadata::FileLock& lock);
+
+  void lose(const HolderPointer& holder);
+  bool is_fenced(uint32_t user) const;
+  // Rises with each loss of these users, so it also shows a fence that has ended meanwhile.
+  uint64_t losses(const Users& users) const;
+
+  // The claims under which the crashed worker had locks.
+  const std::set<metadata::FileHandle>& inherited_claims() const { return inherited_claims_; }
+
+ private:
+  using Key = std::tuple<InodeId, uint64_t, bool>;
+  static Key key_of(const LockRecord& record) {
+    return {record.file.file, record.span.owner, record.span.whole};
+  }
+
+  Handover& handover_;
+  std::map<Key, HolderPointer> holders_;
+  std::map<Key, Users> fenced_;
+  std::map<uint32_t, uint64_t> losses_;
+  std::set<metadata::FileHandle> inherited_claims_;
+};
+
+}  // namespace dogfs::mount
