@@ -56,16 +56,19 @@ function(dogfs_needed_libraries out target)
   set(${out} ${found} PARENT_SCOPE)
 endfunction()
 
-# The sources of a folder and those below it, but for folders that are a library in a row above.
+# The folders of all rows. They are read ahead, since a subfolder's row may follow its parent's row.
+file(STRINGS ${PROJECT_SOURCE_DIR}/CMakeLists.txt DOGFS_FOLDERS REGEX "^ *dogfs_(library|program|test)[(]")
+list(TRANSFORM DOGFS_FOLDERS REPLACE "^ *[^ ]+ +([^ )]+).*$" "\\1")
+
+# The sources of a folder and those below it, but for folders that have a row of their own.
 function(dogfs_sources out folder)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
        ${PROJECT_SOURCE_DIR}/${folder}/*.cc)
-  get_property(taken GLOBAL PROPERTY dogfs_folders)
+  set(taken ${DOGFS_FOLDERS})
   list(FILTER taken INCLUDE REGEX "^${folder}/")
   foreach(other ${taken})
     list(FILTER sources EXCLUDE REGEX "^${other}/")
   endforeach()
-  set_property(GLOBAL APPEND PROPERTY dogfs_folders ${folder})
   set(${out} ${sources} PARENT_SCOPE)
 endfunction()
 
