@@ -55,6 +55,7 @@ class AddressWriter {
   void operator()(int, std::string_view, Member& member, size_t = 0) {
     fill(member);
   }
+  void if_set(int, std::string_view, const Protection&) {}
 
  private:
   template <class Member>
