@@ -4,14 +4,17 @@
 #include <iterator>
 #include <utility>
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/gateway/gateway.h"
+#include "nodes/transport/session.h"
 #include "sim/check/encryption/secrecy.h"
 #include "sim/check/posix/segment_seeds.h"
 #include "sim/run/cluster/users.h"
 #include "sim/run/workloads/mounts/drawn_mounts.h"
+#include "sim/run/workloads/mounts/lock_mishap.h"
 #include "sim/run/workloads/mounts/mount_mutants.h"
 #include "sim/run/workloads/mounts/programs.h"
 #include "sim/run/workloads/mounts/sole_writer.h"
@@ -28,6 +31,7 @@ constexpr const char* kMountUser = "mona";
 constexpr const char* kSharingUser = "sharon";
 constexpr uint32_t kMountUserId = 1000;
 constexpr Duration kMountPause = 200ms;
+constexpr Duration kMishapPause = 5s;
 constexpr int kRenewalsPerClaim = 6;
 constexpr Duration kClaimsEndWithin = 20s;  // after their silence
 constexpr uint64_t kMountTrashSeconds = 5;
@@ -148,11 +152,30 @@ Task<> MountLoad::check(Env& env, nodes::Client& client) {
   set_up_ = true;
   machines_.boot_soon(gateway_);
   for (const std::string& host : hosts_) machines_.boot_soon(host);
+  while (run_.simulation != nullptr && !is_over()) {
+    co_await stage_lock_mishap(env, client);
+    co_await env.sleep(kMishapPause);
+  }
   while (!verifying_ || !running_.empty()) co_await env.sleep(kMountPause);
+  if (run_.simulation != nullptr) co_await stage_lock_mishap(env, client);
   co_await with_client(env, client_of_mount(scenario_, machines_.client_options()),
                        [this, &env](nodes::Client& own) { return audit(env, own); });
   if (run_.simulation != nullptr) co_await await_no_claims(env);
   verified_ = true;
+}
+
+Task<> MountLoad::stage_lock_mishap(Env& env, nodes::Client& client) {
+  using Kind = posix::LockMishap::Kind;
+  const auto kind =
+      static_cast<Kind>(env.random().between(0, std::to_underlying(Kind::kExpiryAlone)));
+  const auto status = co_await client.put_parts().session.query_for<metadata::ClusterStatus>(
+      metadata::StatusQuery{});
+  if (!status || status->value.settings.cluster_version < metadata::kRegainedLocksVersion)
+    co_return;
+  posix::LockMishap mishap(env, client, *record_,
+                           {kind, client_of_mount(scenario_, machines_.client_options()),
+                            shared_mount(scenario_), scenario_.cluster.claim_silence});
+  co_await mishap.run();
 }
 
 Task<Result<void>> MountLoad::make_users(Env& env, nodes::Client& client) {
@@ -315,6 +338,8 @@ Task<> MountLoad::run_process(Env& env, posix::MeasuredKernel& kernel,
                              {"mount_commits_failed", counts.failed_commits},
                              {"mount_merges", counts.merges},
                              {"mount_claims_lost", counts.lost_claims},
+                             {"mount_locks_regained", counts.regained_locks},
+                             {"mount_locks_lost", counts.lost_locks},
                              {"mount_invalidations", counts.invalidations},
                              {"mount_cached_pages_read", kernel.cached_reads()}};
   }
@@ -434,6 +459,14 @@ constexpr Floor kMountFloors[] = {
     {"mount_log_reads", 4'000},
     {"mount_locks", 5'000},
     {"mount_locks_refused", 200},
+    {"mount_locks_split", 500},
+    {"mount_lock_journals", 1000},
+    {"mount_locks_regained", 5},
+    {"mount_locks_lost", 10},
+    {"mount_holders_crashed", 20},
+    {"mount_holders_evicted", 20},
+    {"mount_holders_robbed", 20},
+    {"mount_holders_spared", 20},
     {"mount_claims_lost", 30},
     {"mount_commits_failed", 150},
     {"mount_names_changed", 2'500},

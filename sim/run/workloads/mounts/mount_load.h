@@ -41,6 +41,7 @@ class MountLoad final : public WorkloadRun {
  private:
   Task<> checker_main(Env& env);
   Task<> check(Env& env, nodes::Client& client);
+  Task<> stage_lock_mishap(Env& env, nodes::Client& client);
   Task<Result<void>> make_users(Env& env, nodes::Client& client);
   Task<Result<void>> make_buckets(nodes::Client& client);
   Task<Result<void>> make_files(Env& env, nodes::Client& client);

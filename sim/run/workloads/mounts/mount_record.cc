@@ -85,7 +85,10 @@ void MountRecord::judge() {
   for (const auto* all : {&journals, &logs})
     for (const Log& log : *all) log.model.judge(log.path(), violations);
   for (const Ledger& ledger : ledgers)
-    for (const LockModel& counter : ledger.counters) counter.judge(ledger.path(), violations);
+    for (size_t counter = 0; counter < ledger.counters.size(); ++counter) {
+      ledger.counters[counter].judge(ledger.path(), violations);
+      ledger.journals[counter].judge(ledger.journal(counter).path(), violations);
+    }
   for (const Document& document : documents) document.model.judge(document.path(), violations);
   notes.stat.judge("the status of " + notes.path(), violations);
   notes.xattr.judge("the attribute of " + notes.path(), violations);

@@ -63,6 +63,12 @@ struct Log : Place {
 struct Ledger : Place {
   bool uses_flock = false;
   std::array<LockModel, 2> counters = {};
+  // Each lock also guards a file beside the ledger, whose length is its value.
+  std::array<LockModel, 2> journals = {};
+
+  Place journal(size_t counter) const {
+    return {bucket, name + "-journal-" + std::to_string(counter)};
+  }
 };
 
 // Is replaced whole, and removed.

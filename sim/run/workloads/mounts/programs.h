@@ -91,6 +91,9 @@ class Programs {
   SystemCall<> update_counters(Ledger* ledger, Descriptor file);
   SystemCall<> use_counter(Ledger* ledger, Descriptor file, size_t counter, bool writes,
                            Duration patience);
+  SystemCall<> lock_counter(Descriptor file, metadata::FileLock zone, Duration patience);
+  SystemCall<uint64_t> journal_length(Place journal);
+  SystemCall<> use_journal(Place journal, Section* section);
   Task<> rest_under_lock();
   SystemCall<> audit_ledger(Ledger* ledger, Descriptor file);
 

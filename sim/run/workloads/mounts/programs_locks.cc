@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <tuple>
 #include <utility>
 
 #include "sim/run/workloads/mounts/programs.h"
@@ -10,6 +11,8 @@ namespace dogfs::sim::posix {
 namespace {
 
 constexpr uint64_t kCounterBytes = sizeof(uint64_t);
+// Each counter has a zone of lock ranges. All holders of a counter have the byte in its middle.
+constexpr uint64_t kLockZoneBytes = 21;
 constexpr Duration kLockPatience = 2s;
 // Far longer than the claim of a dead mount lasts.
 constexpr Duration kLocksEndWithin = 40s;
@@ -58,6 +61,53 @@ SystemCall<> Programs::update_counters(Ledger* ledger, Descriptor file) {
 
 Task<> Programs::rest_under_lock() { return rest(holds_locks_long_ ? 1200ms : 50ms); }
 
+// A range reaches from the middle of the zone to one of its ends, and may then be split by a hole
+// or by a shared range.
+SystemCall<> Programs::lock_counter(Descriptor file, metadata::FileLock zone, Duration patience) {
+  if (zone.whole) co_return co_await kernel_.lock(file, zone, patience);
+  metadata::FileLock range = zone;
+  (random_.chance(1, 2) ? range.first : range.last) = zone.first + kLockZoneBytes / 2;
+  CO_TRY_VOID(co_await kernel_.lock(file, range, patience));
+  if (random_.chance(1, 2)) co_return mount::Outcome<>();
+  range.first = random_.between(range.first + 1, range.last - 1);
+  range.last = random_.between(range.first, range.last - 1);
+  range.type = random_.chance(2, 3) ? metadata::LockType::kUnlocked : metadata::LockType::kShared;
+  CO_TRY_VOID(co_await kernel_.lock(file, range, 0s));
+  count("mount_locks_split");
+  co_return mount::Outcome<>();
+}
+
+// By stat(2) alone, as SQLite looks for a journal: open(2) would renew the caches.
+SystemCall<uint64_t> Programs::journal_length(Place journal) {
+  const auto node = co_await find(std::move(journal));
+  if (!node && node.error() == ENOENT) co_return 0;
+  CO_TRY_VOID(node);
+  CO_TRY(stat, co_await kernel_.stat(*node));
+  co_return stat.length;
+}
+
+// A writer extends the journal, or replaces it by a rename.
+SystemCall<> Programs::use_journal(Place journal, Section* section) {
+  CO_TRY(length, co_await journal_length(journal));
+  section->saw = length;
+  count("mount_lock_journals");
+  if (!section->exclusive) co_return mount::Outcome<>();
+  const WritingMark mark(traits_);
+  co_await rest_under_lock();
+  section->wrote = record_.next_number();
+  Place written = journal;
+  if (random_.chance(1, 3)) written.name += fmt::format("-draft-{}", section->wrote);
+  CO_TRY_VOID(co_await with_file(written, kUpdates, true, [&](Descriptor file, Instant) {
+    return kernel_.write(std::move(file), section->wrote - 1, Buffer::take(std::string("j")));
+  }));
+  if (written.name != journal.name) {
+    CO_TRY(bucket, co_await kernel_.look_up(kernel_.root(), journal.bucket));
+    CO_TRY_VOID(co_await kernel_.rename(bucket, written.name, bucket, journal.name, false));
+  }
+  section->confirmed = true;
+  co_return mount::Outcome<>();
+}
+
 // The last fsync tells whether the lock was held to its end.
 SystemCall<> Programs::use_counter(Ledger* ledger, Descriptor file, size_t counter, bool writes,
                                    Duration patience) {
@@ -65,11 +115,17 @@ SystemCall<> Programs::use_counter(Ledger* ledger, Descriptor file, size_t count
   metadata::FileLock lock{
       .whole = ledger->uses_flock,
       .type = writes ? metadata::LockType::kExclusive : metadata::LockType::kShared,
-      .first = offset,
-      .last = ledger->uses_flock ? UINT64_MAX : offset + kCounterBytes - 1};
-  CO_TRY_VOID(co_await kernel_.lock(file, lock, patience));
+      .first = counter * kLockZoneBytes,
+      .last = ledger->uses_flock ? UINT64_MAX : (counter + 1) * kLockZoneBytes - 1};
+  const bool uses_journal = random_.chance(1, 2);
+  // The kernel caches the journal while an earlier holder may still change it.
+  if (uses_journal) std::ignore = co_await journal_length(ledger->journal(counter));
+  CO_TRY_VOID(co_await lock_counter(file, lock, patience));
   Section& section = ledger->counters[counter].enter({traits_.mount, writes, record_.now()});
-  CO_TRY(bytes, co_await kernel_.read(file, offset, kCounterBytes));
+  Section& beside = ledger->journals[counter].enter(section);
+  if (uses_journal) CO_TRY_VOID(co_await use_journal(ledger->journal(counter), &beside));
+  CO_TRY(bytes, co_await (random_.chance(1, 3) ? kernel_.send_file(file, offset, kCounterBytes)
+                                               : kernel_.read(file, offset, kCounterBytes)));
   bytes.resize(kCounterBytes);
   std::memcpy(&section.saw.emplace(), bytes.data(), kCounterBytes);
   co_await rest_under_lock();
@@ -89,7 +145,7 @@ SystemCall<> Programs::use_counter(Ledger* ledger, Descriptor file, size_t count
   CO_TRY_VOID(co_await kernel_.lock(file, lock, 0s));
   if (random_.chance(1, 2)) co_await rest(300ms);
   CO_TRY_VOID(co_await kernel_.sync(file));
-  section.held_until = unlocking;
+  section.held_until = beside.held_until = unlocking;
   section.confirmed = writes;
   count("mount_locks");
   co_return mount::Outcome<>();

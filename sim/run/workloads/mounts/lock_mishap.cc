@@ -1,0 +1,159 @@
+#include "sim/run/workloads/mounts/lock_mishap.h"
+
+#include <array>
+#include <cerrno>
+#include <tuple>
+#include <utility>
+
+#include "nodes/client/procedures/mounts.h"
+
+namespace dogfs::sim::posix {
+namespace {
+
+constexpr uint32_t kHoldingProcess = 1;
+constexpr uint32_t kChildOfHolder = 2;
+constexpr uint32_t kBystander = 3;  // a process, and its user
+constexpr Duration kMishapPollEvery = 500ms;
+constexpr Duration kLockFreedWithin = 5s;  // after the claim has ended
+constexpr std::array<std::string_view, 4> kMishapFigures{
+    "mount_holders_crashed", "mount_holders_evicted", "mount_holders_robbed",
+    "mount_holders_spared"};
+
+bool lets_claim_expire(LockMishap::Kind kind) { return kind >= LockMishap::Kind::kExpiryWithRival; }
+
+// To the cluster, a mount that renews nothing is a paused mount.
+mount::MountOptions holder_options(const LockMishap::Setting& setting, const std::string& name) {
+  mount::MountOptions options = setting.mount;
+  options.mount_point = name;
+  if (lets_claim_expire(setting.kind)) options.renew_every = std::chrono::hours(1);
+  return options;
+}
+
+metadata::FileLock as_unlock(metadata::FileLock lock) {
+  lock.type = metadata::LockType::kUnlocked;
+  return lock;
+}
+
+metadata::FileLock draw_mishap_lock(Random& random) {
+  if (random.chance(1, 2)) return {.whole = true, .type = metadata::LockType::kExclusive};
+  return {.type = metadata::LockType::kExclusive, .first = 3, .last = 7};
+}
+
+}  // namespace
+
+LockMishap::LockMishap(Env& env, nodes::Client& administrator, MountRecord& record,
+                       const Setting& setting)
+    : env_(env),
+      administrator_(administrator),
+      record_(record),
+      setting_(setting),
+      name_(fmt::format("mishap-{}", record.next_number())),
+      lock_(draw_mishap_lock(env.random())),
+      holder_client_(env, setting.client),
+      rival_client_(env, setting.client),
+      holder_(env, holder_client_, holder_options(setting, name_)),
+      rival_(env, rival_client_, setting.mount) {
+  holder_.set_user(kBystander, kBystander);
+}
+
+Task<> LockMishap::run() {
+  return nursery(env_, [this](Nursery& clients) {
+    clients.spawn(holder_client_.run());
+    clients.spawn(rival_client_.run());
+    return mount_holder();
+  });
+}
+
+Task<> LockMishap::mount_holder() {
+  std::ignore = co_await holder_.serve([this] { return mount_rival(); });
+}
+
+Task<> LockMishap::mount_rival() {
+  std::ignore = co_await rival_.serve([this] { return play(); });
+}
+
+Task<> LockMishap::play() {
+  const std::string figure(kMishapFigures.at(std::to_underlying(setting_.kind)));
+  const Instant began = record_.now();
+  const auto outcome = co_await with_files();
+  record_.judge_outcome(fmt::format("{} ({})", name_, figure), began, outcome);
+  if (outcome) ++record_.tally[figure];
+}
+
+SystemCall<Descriptor> LockMishap::open(Kernel* kernel, uint32_t process, std::string suffix) {
+  CO_TRY(bucket, co_await kernel->look_up(kernel->root(), std::string(kPlainBucket)));
+  co_return co_await kernel->open(bucket, name_ + suffix,
+                                  {process, {.reads = true, .writes = true}, true});
+}
+
+SystemCall<> LockMishap::save_result(uint32_t process) {
+  CO_TRY(file, co_await open(&holder_, process, fmt::format("-result-{}", process)));
+  const auto written = co_await holder_.write(file, 0, Buffer::take(std::string("result")));
+  const auto closed = co_await holder_.close(file);
+  co_return written ? closed : written;
+}
+
+void LockMishap::refute(const mount::Outcome<>& outcome, std::string_view deed) {
+  if (outcome) record_.violations.add(Oracle::kPosixModel, "{}: {}", name_, deed);
+}
+
+// The files end with their mounts.
+SystemCall<> LockMishap::with_files() {
+  CO_TRY(held, co_await open(&holder_, kHoldingProcess, ""));
+  CO_TRY(rival_file, co_await open(&rival_, kBystander, ""));
+  CO_TRY_VOID(co_await holder_.lock(held, lock_, 0s));
+  // Then the fence meets a write, and otherwise a new name.
+  if (env_.random().chance(1, 2)) CO_TRY_VOID(co_await save_result(kChildOfHolder));
+  CO_TRY_VOID(co_await strike(rival_file));
+  co_return co_await (setting_.kind == Kind::kExpiryAlone ? judge_regained(held, rival_file)
+                                                          : judge_fenced(held, rival_file));
+}
+
+SystemCall<> LockMishap::evict() {
+  if (const auto survey = co_await procedures::survey_leases(administrator_))
+    for (const metadata::ListedMount& listed : survey->mounts)
+      if (listed.description.mount_point == name_ &&
+          co_await procedures::evict_mount(administrator_, listed.session))
+        co_return mount::Outcome<>();
+  co_return std::unexpected(EIO);
+}
+
+// Ends when the rival finds the lock free.
+SystemCall<> LockMishap::strike(Descriptor rival_file) {
+  if (setting_.kind == Kind::kCrash) co_await holder_.restart_worker();
+  if (setting_.kind == Kind::kEviction) CO_TRY_VOID(co_await evict());
+  if (lets_claim_expire(setting_.kind)) co_await env_.sleep(setting_.claim_silence);
+  for (const Instant deadline = env_.now() + kLockFreedWithin; env_.now() < deadline;
+       co_await env_.sleep(kMishapPollEvery)) {
+    CO_TRY(conflict, co_await rival_.file_system().test_lock(rival_file.opened.handle, lock_));
+    if (!conflict) co_return mount::Outcome<>();
+  }
+  co_return std::unexpected(EIO);
+}
+
+// Under faults the lock may expire again. So only the two successes together are a contradiction.
+SystemCall<> LockMishap::judge_regained(Descriptor held, Descriptor rival_file) {
+  CO_TRY_VOID(co_await save_result(kChildOfHolder));
+  const auto taken = co_await rival_.lock(rival_file, lock_, 0s);
+  CO_TRY_VOID(co_await holder_.lock(held, as_unlock(lock_), 0s));
+  refute(taken, "a rival got a lock that its holder had regained");
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> LockMishap::judge_fenced(Descriptor held, Descriptor rival_file) {
+  // Under faults the holder may have regained its lock by now.
+  if (!co_await rival_.lock(rival_file, lock_, 0s)) co_return std::unexpected(EIO);
+  if (env_.random().chance(1, 2))
+    CO_TRY_VOID(co_await rival_.lock(rival_file, as_unlock(lock_), 0s));
+  refute(co_await save_result(kChildOfHolder), "a file was changed under a lock that was lost");
+  if (setting_.kind == Kind::kEviction) {
+    // Under faults the mount may have gone on in a session that the eviction did not reach.
+    if (co_await save_result(kBystander)) co_return std::unexpected(EIO);
+    co_return mount::Outcome<>();
+  }
+  CO_TRY_VOID(co_await save_result(kBystander));
+  refute(co_await holder_.lock(held, as_unlock(lock_), 0s), "a lost lock was released as if held");
+  co_return co_await save_result(kHoldingProcess);
+}
+
+}  // namespace dogfs::sim::posix
