@@ -17,11 +17,6 @@ constexpr std::string_view kSigningHeaders =
 // The SDK for Java offers with x-amz-te to take an MD5 behind the body, and works without it.
 constexpr std::string_view kTracingHeaders =
     "x-amz-user-agent x-amz-api-version x-amz-te x-amz-cf-id x-amz-request-id x-amz-id-2";
-// Some clients send their customer key with every request. All operations on an object's bytes use
-// it.
-constexpr std::string_view kKeyOfCustomerHeaders =
-    "x-amz-server-side-encryption-customer-algorithm x-amz-server-side-encryption-customer-key "
-    "x-amz-server-side-encryption-customer-key-md5";
 // In lower case. Some SDKs repeat the content headers that they signed in a presigned URL.
 constexpr std::string_view kSigningParameters =
     "awsaccesskeyid signature expires content-type content-md5 cache-control";
@@ -49,8 +44,7 @@ Listed listed_in(std::string_view words, std::string_view name, std::string_view
 
 Listed listed_header(const Vocabulary& known, std::string_view name, std::string_view value) {
   Listed out =
-      std::max({listed_in(kSigningHeaders, name, value), listed_in(kTracingHeaders, name, value),
-                listed_in(kKeyOfCustomerHeaders, name, value)});
+      std::max(listed_in(kSigningHeaders, name, value), listed_in(kTracingHeaders, name, value));
   for (const std::string_view words : known.headers)
     out = std::max(out, listed_in(words, name, value));
   return out;

@@ -124,6 +124,8 @@ class Rest(RestCase):
             self.ask("DELETE", f"/files/precious?{query}", status=501)
         self.ask("DELETE", "/files/precious", status=412, If_Match='"other"')
         self.ask("PUT", "/files/precious?offset=4", b"more", 501)
+        self.ask("PUT", "/files/precious", b"secret", 501,
+                 x_amz_server_side_encryption_customer_algorithm="AES256")
         self.ask("PUT", "/files/precious", b"pt", 400, Content_Range="bytes 2-3/4")
         self.ask("PUT", "/files/precious", b"new", 501,
                  If_Unmodified_Since="Sun, 06 Nov 1994 08:49:37 GMT")

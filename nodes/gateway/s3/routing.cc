@@ -10,8 +10,11 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-// Of every operation. Nobody pays for requests.
-constexpr std::string_view kCommonHeaders = "x-amz-expected-bucket-owner x-amz-request-payer";
+// Of every operation. Nobody pays for requests. Some clients send their customer key with every
+// request, and all operations on an object's bytes use it.
+constexpr std::string_view kCommonHeaders =
+    "x-amz-expected-bucket-owner x-amz-request-payer x-amz-server-side-encryption-customer-key "
+    "x-amz-server-side-encryption-customer-algorithm x-amz-server-side-encryption-customer-key-md5";
 // Of every request with a body.
 constexpr std::string_view kBodyHeaders =
     "x-amz-decoded-content-length x-amz-trailer x-amz-sdk-checksum-algorithm "
