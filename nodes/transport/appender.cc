@@ -63,7 +63,7 @@ struct Appender::Attempt {
   const Instant deadline;
   uint64_t first_tried = 0;                           // ordinal of a block
   bool doubtful = false;                              // some attempt may have stored it
-  std::string trouble = "the chunk server was busy";  // that the last try had
+  Error trouble{Code::kUnavailable, "the chunk server was busy"};  // that the last try had
   std::optional<Result<Appended>> done;
   BlockId block{};  // that the last try went to
   Instant since{};  // the first try there
@@ -71,15 +71,15 @@ struct Appender::Attempt {
   // Whatever refuses the last attempt says nothing of those before.
   void fail_with(Error error) {
     if (doubtful)
-      error = {
-          Code::kUnknown,
-          "the record may be stored; look at the end of the file before you append it again: " +
-              error.message};
+      error = error
+                  .in("the record may be stored; look at the end of the file before you append it "
+                      "again")
+                  .as(Code::kUnknown);
     done = fail(std::move(error));
   }
   bool is_late(Instant now) {
     if (now < deadline) return false;
-    fail_with({Code::kUnavailable, "the time limit has passed: " + trouble});
+    fail_with(trouble.in("the time limit has passed").as(Code::kUnavailable));
     return true;
   }
 };
@@ -417,7 +417,7 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
 // Opening the block again gives a new capability, if the user still has the right. A primary that
 // refuses new capabilities, too, is given up.
 void Appender::after_denial(Attempt& attempt, const Place& here, const Error& error) {
-  attempt.trouble = error.in(server_name(here->block.shards.front())).message;
+  attempt.trouble = error.in(server_name(here->block.shards.front()));
   if (place_ != here) return;
   if (++denials_ <= kDenialsMax) return place_.reset();
   denials_ = 0;
@@ -449,7 +449,7 @@ Task<> Appender::after_failure(Attempt& attempt, Place here, Instant sent, Error
     attempt.fail_with(std::move(error));
     co_return;
   }
-  attempt.trouble = error.in(server_name(here->block.shards.front())).message;
+  attempt.trouble = error.in(server_name(here->block.shards.front()));
   const Instant now = parts_.env.now();
   // A primary that closes its block fails the records under way, and says why at the next try.
   const bool unreached = error.is(Code::kUnavailable);

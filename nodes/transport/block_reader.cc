@@ -454,7 +454,8 @@ Error BlockReader::too_few(const Progress& progress) const {
   return {for_good ? Code::kCorrupt : Code::kUnavailable,
           fmt::format("block {} {}: {} of its {} shards can be, {} are needed{}", block_.block,
                       for_good ? "is lost and will never be read again" : "cannot be read now",
-                      readable, layout_.shape().shard_count(), k, troubles)};
+                      readable, layout_.shape().shard_count(), k, troubles),
+          progress.overloaded ? Reason::kOverloaded : Reason::kNone};
 }
 
 const metadata::LocatedShard* BlockReader::shard(uint32_t index) const {

@@ -299,7 +299,7 @@ Result<void> BlockWriter::check_enough() const {
     if (!why.is(Code::kNoSpace)) why = failure.in(server_name(placed_.shards[i]));
   }
   const bool for_want_of_space = left + full >= needed();
-  return fail(for_want_of_space ? Code::kNoSpace : Code::kUnavailable,
+  return fail(for_want_of_space ? Code::kNoSpace : Code::kUnavailable, why,
               "only {} of {} chunk servers could take the block, and {} are needed: {}", left,
               senders_.size(), required(), why.message);
 }

@@ -60,8 +60,9 @@ Task<Result<metadata::KeyGrant>> PutKeys::grant(Session& session, std::string na
       co_return fail(made.error());
     found = co_await session.query_for<metadata::KeyGrant>(query);
     if (!made && !found && found.error().is(Code::kNotFound))
-      co_return fail(Code::kUnavailable, "the key {} could not be created; try again: {}",
-                     metadata::shown(name), made.error().message);
+      co_return fail(Code::kUnavailable, made.error(),
+                     "the key {} could not be created; try again: {}", metadata::shown(name),
+                     made.error().message);
   }
   CO_TRY_VOID(found);
   if (found->value.secret.size() != metadata::kDataKeyBytes)

@@ -8,8 +8,7 @@ namespace dogfs::nodes {
 // source is the caller's own, and keeps its code, but for one that would leave the put in doubt.
 Error PutSource::refusal(const Error& error) const {
   const bool lost = error.is(Code::kUnknown) || (error.is(Code::kNotFound) && !source_failed_);
-  return {lost ? Code::kUnavailable : error.code, "nothing was stored: " + error.message,
-          error.reason};
+  return error.in("nothing was stored").as(lost ? Code::kUnavailable : error.code);
 }
 
 Buffer PutSource::join(const std::vector<Buffer>& pieces, size_t bytes) const {
