@@ -97,6 +97,49 @@ class Order(LockCase):
                 os.sendfile(out.fileno(), file.fileno(), 0, 1 << 20)
             self.assertEqual(os.pread(out.fileno(), 1 << 20, 0), b"n" * 18000)
 
+    def test_the_next_holder_sees_changes_through_old_descriptors(self):
+        writer, reader = self.open(self.a / "lock"), self.open(self.b / "lock")
+        for name in ("cut", "grown", "marked"):
+            (self.a / name).write_bytes(b"o" * 9000)
+        cut, marked = self.open(self.b / "cut"), self.open(self.b / "marked")
+        grown = self.enterContext(open(self.b / "grown", "ab", buffering=0))
+        folder = os.open(self.b, os.O_RDONLY)
+        self.addCleanup(os.close, folder)
+
+        def view():
+            with locked(reader), tempfile.TemporaryFile() as out:
+                return (os.sendfile(out.fileno(), cut.fileno(), 0, 1 << 20),
+                        grown.seek(0, os.SEEK_END), os.listxattr(marked.fileno()),
+                        os.fstat(folder).st_mode & 0o777, "new" in os.listdir(folder))
+
+        self.a.chmod(0o755)
+        self.assertEqual(view(), (9000, 9000, [], 0o755, False))
+        with locked(writer):
+            os.truncate(self.a / "cut", 10)
+            os.truncate(self.a / "grown", 20000)
+            os.setxattr(self.a / "marked", "user.state", b"done")
+            self.a.chmod(0o700)
+            (self.a / "new").touch()
+        self.assertEqual(view(), (10, 20000, ["user.state"], 0o700, True))
+
+    def test_a_lock_file_that_each_holder_makes_anew_orders_too(self):
+        (self.a / "tally").touch()
+        for turn, place in enumerate([self.a, self.b] * 3):
+            (place / "lock").write_text("a process id")
+            with locked(self.open(place / "lock")):
+                self.assertEqual((place / "tally").stat().st_size, turn)
+                os.truncate(place / "tally", turn + 1)
+                (place / "lock").unlink()
+
+    def test_both_parts_of_a_split_lock_hold(self):
+        holder, rival = self.open(self.a / "lock"), self.open(self.b / "lock")
+        fcntl.lockf(holder, fcntl.LOCK_EX, 5, 0)
+        fcntl.lockf(holder, fcntl.LOCK_UN, 1, 1)
+        fcntl.lockf(holder, fcntl.LOCK_SH, 1, 3)
+        for kind, free in ((fcntl.LOCK_SH, [1, 3, 5]), (fcntl.LOCK_EX, [1, 5])):
+            self.assertEqual([byte for byte in range(6)
+                              if succeeds(fcntl.lockf, rival, kind | fcntl.LOCK_NB, 1, byte)], free)
+
     def test_a_lock_that_no_other_mount_uses_costs_no_query(self):
         file = self.open(self.a / "lock")
         with locked(file):
