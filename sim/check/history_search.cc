@@ -187,6 +187,7 @@ class TreeSpecification {
 
  private:
   Result<> change(TreeModel& tree, const Operation& asked) const {
+    if (options_.cluster_version) tree.set_cluster_version(options_.cluster_version(asked));
     switch (asked.act) {
       case Act::kMakeDirectory: return tree.make_directory(asked.path, asked.parents);
       case Act::kRename: return tree.rename(asked.path, asked.to);

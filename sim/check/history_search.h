@@ -34,6 +34,7 @@ struct SearchOptions {
   uint64_t inline_bytes = 0;
   uint64_t steps_max = kSearchStepsMax;
   std::function<bool(const Operation&)> lies_inline = {};
+  std::function<uint32_t(const Operation&)> cluster_version = {};  // by default the newest
 };
 SearchCounts search_history(const History& history, const std::vector<LogIndex>& hints,
                             const SearchOptions& options, Violations& violations);

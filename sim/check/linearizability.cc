@@ -319,6 +319,7 @@ void Checker::execute(size_t number) {
   const CommittedCommand& committed = commands_[number];
   const auto& command = committed.command;
   follow_cluster(committed);
+  tree_.set_cluster_version(committed.cluster_version);
   // A claim ends as an upload does.
   if (const auto* claimed = answer_as<metadata::InodeChanged>(committed);
       claimed != nullptr && std::holds_alternative<metadata::ClaimFile>(command.operation))

@@ -24,7 +24,8 @@ struct CommittedCommand {
   LogIndex position;
   metadata::Command command;
   metadata::Response response;
-  std::optional<Instant> when = {};  // of its commit, if that is known
+  std::optional<Instant> when = {};       // of its commit, if that is known
+  uint32_t cluster_version = UINT32_MAX;  // of its metadata group; by default the newest
 };
 
 // Null for a refusal, and for an answer of another kind.

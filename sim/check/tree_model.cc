@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/namespace/api/cluster_version.h"
+
 namespace dogfs::sim {
 
 std::vector<std::string> path_names(std::string_view path) {
@@ -257,7 +259,12 @@ Result<> TreeModel::publish(std::string_view path, const Published& file) {
   entry.contents = file.contents;
   entry.in_blocks = file.in_blocks && file.length > 0;
   entry.number = ++made_;
-  entry.marks = file.marks;
+  entry.marks = file.marks.value_or(Marks());
+  if (there != children.end() && cluster_version_ >= metadata::kAdmissionVersion &&
+      (there->second.marks.mode || !file.marks)) {
+    entry.marks.owner = there->second.marks.owner;
+    entry.marks.mode = there->second.marks.mode;
+  }
   children.insert_or_assign(name, std::move(entry));
   return {};
 }

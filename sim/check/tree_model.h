@@ -36,6 +36,9 @@ class TreeModel {
     std::map<std::string, Entry> children;
   };
 
+  // For the following operations. It decides whether a replaced file's owner and mode stay.
+  void set_cluster_version(uint32_t version) { cluster_version_ = version; }
+
   // Paths are absolute and normal.
   Result<> make_directory(std::string_view path, bool parents);
   Result<> rename(std::string_view from, std::string_view to);
@@ -53,7 +56,7 @@ class TreeModel {
     bool if_absent = false;
     std::optional<uint64_t> directory;  // that it must go to; kPrecondition for another one
     std::optional<Version> version;     // that the file there must have; kPrecondition
-    Marks marks = {};
+    std::optional<Marks> marks = {};    // of the source of a copy
   };
   Result<> publish(std::string_view path, const Published& file);
   Result<> truncate(std::string_view path, uint64_t length);
@@ -100,6 +103,7 @@ class TreeModel {
   Entry root_;
   uint64_t made_ = 0;  // entries
   bool any_quota_ = false;
+  uint32_t cluster_version_ = UINT32_MAX;
 };
 
 // Whether a read of the file may give that.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/namespace/state_machine.h"
+#include "core/namespace/store/tables.h"
 #include "core/proto/namespace_codec.h"
 #include "net/runtime.h"
 #include "nodes/metadata/raft/stored_log.h"
@@ -43,6 +44,7 @@ Result<StagedLog> replay(const std::vector<raft::Entry>& entries, LogIndex commi
     TRY(command, proto::decode_command(entry.payload.text()));
     auto response = state.apply(entry.index, command);
     log.commands.push_back({entry.index, std::move(command), std::move(response)});
+    log.commands.back().cluster_version = state.tables().settings().settings.cluster_version;
   }
   log.elections = terms.size();
   return log;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/namespace/store/tables.h"
+
 namespace dogfs::sim {
 
 ShadowReplica::ShadowReplica(const RaftSafety& raft, Decode decode, Violations& violations,
@@ -64,6 +66,7 @@ bool ShadowReplica::apply(const raft::Entry& entry) {
   }
   auto response = state_.apply(entry.index, *command);
   commands_.push_back({entry.index, std::move(*command), std::move(response)});
+  commands_.back().cluster_version = state_.tables().settings().settings.cluster_version;
   return true;
 }
 

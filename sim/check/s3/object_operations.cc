@@ -90,6 +90,8 @@ void Evaluation::get() {
   answer_.length = bytes_.length();
   answer_.tag = object->tag;
   answer_.legal_hold = object->legal_hold;
+  // A long pause of its appends may have finished the version.
+  if (object->unfinished && moment_.latest - object->made >= 10min) return;
   // A retention that has ended may be told or not.
   if (object->retention.mode == LockMode::kNone || object->retention.until > moment_.latest)
     answer_.retention = object->retention;
@@ -192,6 +194,7 @@ void Evaluation::label() {
 
 // A retention can always be extended. Any other change is like a removal of the version.
 void Evaluation::set_retention(Version& version) {
+  version.retention = before_.finished(version).retention;
   const Retention& asked = request_.retention;
   if (asked.mode != version.retention.mode || asked.until < version.retention.until) {
     const Right bypass = right("s3:BypassGovernanceRetention", request_.key, nullptr);
