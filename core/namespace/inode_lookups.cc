@@ -46,6 +46,10 @@ Result<Inspected> inspect_directory(const Tables& tables, const Asker* asker,
 
 Result<Inspected> inspect_file(const Tables& tables, const Asker* asker, const InodeName& name) {
   using enum FoundFile::Standing;
+  // A gateway knows a noncurrent version only by its handle.
+  if (asker == nullptr && !name.directory && name.opening.path.empty())
+    if (auto row = tables.file(name.file); row && row->readable())
+      return Inspected{{.status = status_of(name.file, *row)}, {}, std::move(row)};
   TRY(found, find_open_file(tables, asker, name));
   if (found.standing == kGone) return Inspected{{Obstacle::kStale}};
   InodeFound answer{.status = status_of(name.file, found.row)};

@@ -59,6 +59,26 @@ Task<s3::Result<PutOptions>> options_of_transfer(ObjectCopy how, uint64_t length
   co_return PutOptions{.size = length};
 }
 
+// The owner, group, mode and ACL that a copy has if it shares the blocks. Earlier servers tell
+// none.
+Task<Result<metadata::InodeAttributes>> rights_of_source(Client& client,
+                                                         metadata::ObjectVersion source) {
+  metadata::InodeAttributes out;
+  if (source.is_directory()) co_return out;
+  const auto found = co_await client.ask_objects<metadata::InodeFound>(
+      metadata::InodeQuery{.inode = {source.file, {}}});
+  if (!found && !found.error().is(Code::kUnsupported) && !found.error().is(Code::kInvalid))
+    co_return fail(found.error());
+  if (!found || found->obstacle != metadata::Obstacle::kNone ||
+      found->status.mode == metadata::InodeStatus::kNoMode)
+    co_return out;
+  out.owner = found->status.owner;
+  out.group = found->status.group;
+  out.mode = static_cast<uint16_t>(found->status.mode);
+  out.protection.acl = found->status.protection.acl;
+  co_return out;
+}
+
 // Gives a plain source the key of the target's directory. A put and a deletion would leave the
 // plain bytes in the trash, or in a noncurrent version.
 Task<Result<void>> encrypt_before_move(Client& client, ObjectRequest from, ObjectRequest to,
@@ -99,6 +119,8 @@ Task<s3::Result<>> ObjectStore::add_digests(CopyAttempt& copy) {
 Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
   const metadata::ObjectVersion& source = copy.source;
   CO_TRY(transfer, co_await options_of_transfer(copy.how, source.length));
+  CO_TRY(rights, translate(co_await rights_of_source(client_, source)));
+  transfer.attributes = std::move(rights);
   const auto present = checksum_of_source(copy.from, source.labels);
   const s3::Algorithm algorithm =
       copy.how.checksum.value_or(present ? present->first : s3::Algorithm::kCrc64Nvme);

@@ -121,8 +121,15 @@ Task<> Expiry::end_lingering(Term term) {
   for (const metadata::FileHandle file : metadata::files_awaiting_claims(group_.state().tables())) {
     const auto known = lingering_.find(file);
     const Instant since = known == lingering_.end() ? now() : known->second;
-    seen.emplace_hint(seen.end(), file, since);
-    if (now() - since >= options_.claim_silence) due.push_back(file);
+    const metadata::Tables& tables = group_.state().tables();
+    const bool is_appended = tables.unfinished().contains(file) &&
+                             tables.file(file)->posix.writer == metadata::kAppendWriter;
+    const bool is_due =
+        now() - since >= options_.claim_silence +
+                             std::chrono::seconds(is_appended ? metadata::kAppendPauseSeconds : 0);
+    // The entry skips a file that was appended to meanwhile, whose pause then begins again.
+    seen.emplace_hint(seen.end(), file, is_due && is_appended ? now() : since);
+    if (is_due) due.push_back(file);
   }
   lingering_ = std::move(seen);
   for (auto next = due.begin(); next != due.end() && group_.leads(term);) {

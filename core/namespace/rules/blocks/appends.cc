@@ -145,11 +145,12 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
                 shown(operation.path));
   Target out{.place = place, .file = place.entry->file(), .row = *std::move(row)};
   // A writer goes on only in a version that appends have made.
-  if (out.row.unsealed() || (operation.continues && out.row.appends > 0)) {
+  const bool goes_on = operation.continues && out.row.appends > 0;
+  if (out.row.unsealed() || (goes_on && !is_retained_after_pause(tables, entry, out.row))) {
     TRY_VOID(check_unlocked(tables, entry, place.entry, operation.path));
     return out;
   }
-  if (operation.continues && tables.keeps_objects()) {
+  if (operation.continues && !goes_on && tables.keeps_objects()) {
     return fail(Code::kNotFound, "{} was replaced while it was appended to; open it again",
                 shown(operation.path));
   }

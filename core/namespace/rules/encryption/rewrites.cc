@@ -5,6 +5,7 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/inodes.h"
 
@@ -53,6 +54,7 @@ Result<RewrittenFile> find_rewritten(const Tables& tables, const EntryContext& e
     return fail(Code::kPrecondition, "{} is open in a mount; encrypt it when it is closed",
                 shown(wanted.path));
   TRY_VOID(check_unlocked(tables, entry, old.dentry, wanted.path));
+  TRY_VOID(check_not_awaiting_retention(tables, old.directory, old.row, wanted.path, false));
   if (!old.row.segments.empty() && old.row.segments.front().key.by_customer())
     return fail(Code::kDenied, "{} has a customer's key; copy it through S3 to change that key",
                 shown(wanted.path));

@@ -124,7 +124,7 @@ Response move_file(Tables& tables, const EntryContext& entry, const Rename& oper
                 shown(operation.from));
   if (source) TRY_VOID(check_new_version(tables, entry, *source));
   if (!target) TRY_VOID(check_unlocked(tables, entry, to.entry, operation.to));
-  const Use replaced = to.entry ? tables.use_of(*to.entry) : Use();
+  const Use replaced = to.entry ? freed_with(tables, *to.entry) : Use();
   TRY(lost, target ? check_new_version(tables, entry, *target, moved.id) : replaced);
   const bool kept = source && stays(*source, *History(tables, *source).current(), "");
   TRY_VOID(check_move_quota(tables, from, to, kept, lost));

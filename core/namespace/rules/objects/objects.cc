@@ -113,7 +113,8 @@ Labels labels_of_copy(Labels asked, const Version& source) {
   return asked;
 }
 
-// Checks a move, and returns the directory that loses the bytes; 0 if they stay as a version.
+// Checks a move, and returns the directory that loses the bytes; 0 if a version or a link keeps
+// them.
 Result<InodeId> check_move(const Tables& tables, const EntryContext& entry,
                            const CopyObject& operation, const NamedVersion& source) {
   const ObjectName& to = operation.to.name;
@@ -123,6 +124,7 @@ Result<InodeId> check_move(const Tables& tables, const EntryContext& entry,
                 "only the current version of {} can be moved, and only to another key",
                 shown(operation.from.key));
   TRY_VOID(check_new_version(tables, entry, source.place));
+  if (tables.has_admission() && source.version->row.posix.is_linked()) return InodeId();
   return stays(source.place, *source.version, "") ? InodeId() : source.version->directory;
 }
 
@@ -142,6 +144,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeObject& op
   // Store the ETag, or else that of a natively stored file would change with its tags.
   if (!row.unsealed())
     set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, found.version->etag());
+  begin_awaited_retention(tables, entry, found.place.bucket(), operation.labels, row);
   InodeAttributes asked = row.attributes;
   TRY(labels, changed_labels(std::move(asked.labels), operation.labels, operation.replace_tags));
   asked.labels = std::move(labels);

@@ -1,5 +1,6 @@
 #include "core/namespace/rules/objects/unfinished_versions.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "core/base/mutation.h"
@@ -16,10 +17,19 @@ namespace {
 constexpr int64_t kLiveWriterSeconds = 15;
 
 bool lacks_claim_of_writer(const FileRow& row) {
-  return row.posix.claims == 0 && row.posix.writer != kAppendWriter;
+  return row.posix.writer == kAppendWriter ? !row.unsealed() : row.posix.claims == 0;
+}
+
+bool appends_have_paused(const EntryContext& entry, const FileRow& row) {
+  return std::abs(entry.wall.seconds() - row.modified.seconds()) >= kAppendPauseSeconds;
 }
 
 }  // namespace
+
+bool is_retained_after_pause(const Tables& tables, const EntryContext& entry, const FileRow& row) {
+  return tables.has_admission() && retention_of(row.attributes.labels) &&
+         appends_have_paused(entry, row);
+}
 
 uint64_t writer_of_appends(const Tables& tables, InodeId directory) {
   const bool retains =
@@ -37,15 +47,22 @@ void finish_version(Tables& tables, const EntryContext& entry, InodeId directory
   tables.resize(directory, file, row);
 }
 
-Result<> check_not_awaiting_retention(const Tables& tables, InodeId bucket, const FileRow& row,
+Result<> check_not_awaiting_retention(const Tables& tables, InodeId directory, const FileRow& row,
                                       std::string_view path, bool bypass) {
   if (!tables.has_admission() || row.posix.writer == 0 || retention_of(row.attributes.labels))
     return {};
-  const RetentionMode mode = tables.bucket(bucket).retention;
+  const RetentionMode mode = bucket_above(tables, directory).retention;
   if (mode == RetentionMode::kNone || (bypass && mode == RetentionMode::kGovernance)) return {};
   return fail(Code::kDenied,
               "{} is locked: its {} retention begins when it is closed, replaced or removed",
               shown(path), retention_mode_name(mode));
+}
+
+void begin_awaited_retention(const Tables& tables, const EntryContext& entry, InodeId directory,
+                             std::span<const LabelChange> changes, FileRow& row) {
+  if (tables.has_admission() && row.posix.writer != 0 &&
+      std::ranges::count(changes, kRetainLabel, &LabelChange::name) > 0)
+    add_default_retention(tables, entry, bucket_above(tables, directory), row.attributes.labels);
 }
 
 std::vector<FileHandle> files_awaiting_claims(const Tables& tables) {
@@ -62,7 +79,9 @@ void finish_if_abandoned(Tables& tables, const EntryContext& entry, FileHandle f
   auto row = tables.file(file);
   if (!row || !lacks_claim_of_writer(*row)) return;
   const WallTime changed = row->posix.changed.value_or(row->modified);
-  if (std::abs(entry.wall.seconds() - changed.seconds()) >= kLiveWriterSeconds)
+  if (row->posix.writer == kAppendWriter
+          ? appends_have_paused(entry, *row)
+          : std::abs(entry.wall.seconds() - changed.seconds()) >= kLiveWriterSeconds)
     finish_version(tables, entry, named->second, file, *row);
 }
 

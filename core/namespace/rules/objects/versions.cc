@@ -10,6 +10,7 @@
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/store/hidden_names.h"
@@ -164,7 +165,7 @@ Result<Use> check_new_version(const Tables& tables, const EntryContext& entry,
   const auto lost = place.keeps_versions() ? history.find(kNullVersion) : history.current();
   if (!lost || lost->is_directory()) return Use();
   TRY_VOID(check_unlocked(tables, entry, lost->dentry, place.name()));
-  return Use{.bytes = lost->row.length(), .entries = 1};
+  return Use{.bytes = freed_with(tables, lost->dentry).bytes, .entries = 1};
 }
 
 ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& place,

@@ -146,6 +146,8 @@ class FileWrite {
     // Appends to an open block take no entry that could drop a new capability.
     if (row_.unsealed() && !operation_.change.protection.security.empty())
       return Obstacle::kAppending;
+    if (const auto& label = operation_.change.label; label && key_ && !operation_.bytes)
+      begin_awaited_retention(tables_, entry_, key_->bucket(), {&*label, 1}, row_);
     is_own_version_ = key_ && operation_.writer != 0 && row_.posix.writer == operation_.writer &&
                       !counts_as_locked(row_.attributes.labels);
     TRY(changed,

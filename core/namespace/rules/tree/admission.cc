@@ -40,15 +40,27 @@ InodeId nearest_byte_quota(const Tables& tables, const Resolved& place) {
   return {};
 }
 
-// A further name counts no bytes, and inherits them when the first name is removed.
+// A further name counts no bytes, and inherits them when the first name is removed. So it must not
+// enter a quota, and its first name must not leave it behind. Only further names are counted.
 Result<> admit_links_of_tree(const Tables& tables, const Rename& operation, const Resolved& from,
                              const Resolved& to) {
-  const InodeId quota = nearest_byte_quota(tables, to);
-  if (!quota || std::ranges::count(from.directories, quota) > 0 ||
-      tables.use(from.entry->id).links == 0 || returns_from_trash(tables, operation))
+  const InodeId nearest = nearest_byte_quota(tables, to);
+  if (nearest == nearest_byte_quota(tables, from) || returns_from_trash(tables, operation))
     return {};
-  return fail(Code::kPrecondition,
-              "{} holds hard links, which cannot enter a directory with a quota; copy it instead",
+  const Use tree = tables.use(from.entry->id);
+  const bool enters = nearest && std::ranges::count(from.directories, nearest) == 0;
+  const bool leaves_links = std::ranges::any_of(from.directories, [&](InodeId above) {
+    return tree.bytes > 0 && std::ranges::count(to.directories, above) == 0 &&
+           tables.directory(above)->quota.bytes && tables.use(above).links > tree.links;
+  });
+  if (tree.links > 0 && (enters || leaves_links))
+    return fail(Code::kPrecondition,
+                "{} holds hard links, which cannot cross the boundary of a quota; copy it instead",
+                shown(operation.from));
+  if (!leaves_links) return {};
+  return fail(Code::kTooLarge,
+              "{} cannot leave its quota at once, because hard links may lead to its files; move "
+              "them one by one",
               shown(operation.from));
 }
 
@@ -87,6 +99,14 @@ Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& ro
   for (const InodeId other : directories_of_links(tables, row))
     TRY_VOID(check_quota_of_moves(tables, {{directory, growth.more}}, other, {}));
   return {};
+}
+
+Use freed_with(const Tables& tables, const DentryRow& name) {
+  Use freed = tables.use_of(name);
+  if (tables.has_admission() && name.kind == EntryKind::kFile &&
+      tables.file(name.file())->posix.is_linked())
+    freed.bytes = 0;
+  return freed;
 }
 
 bool is_frozen_by_links(const Tables& tables, const FileRow& row) {
@@ -150,9 +170,16 @@ Result<> admit_move(const Tables& tables, const Rename& operation, const Resolve
   return check_tree_move(tables, operation, from, to);
 }
 
-void keep_rights(const Asker* asker, const FileRow& replaced, InodeAttributes& attributes) {
+void keep_rights(const Asker* asker, const FileRow& replaced, bool is_copy,
+                 InodeAttributes& attributes) {
   const InodeAttributes& old = replaced.attributes;
-  if (!old.mode || replaced.posix.type != FileType::kRegular) return;
+  if (replaced.posix.type != FileType::kRegular) return;
+  if (!old.mode) {
+    if (is_copy || asker != nullptr) return;
+    if (attributes.owner.empty()) attributes.owner = old.owner;
+    if (attributes.group.empty()) attributes.group = old.group;
+    return;
+  }
   // A user cannot make a file in another user's name.
   attributes.owner = asker == nullptr || asker->root ? old.owner : asker->user;
   attributes.group = old.group;

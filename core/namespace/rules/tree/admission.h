@@ -25,6 +25,9 @@ LayoutInForce layout_of_new_bytes(const Tables& tables, InodeId directory, const
 Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& row,
                       const Growth& growth);
 
+// The room that a quota regains when the name goes. Hard links keep the bytes of their file.
+Use freed_with(const Tables& tables, const DentryRow& name);
+
 // Whether the bytes must not change, because the file has hard links and a name where versions are
 // kept. Its names share one row, so they cannot have different versions.
 bool is_frozen_by_links(const Tables& tables, const FileRow& row);
@@ -57,6 +60,8 @@ Result<> admit_move(const Tables& tables, const Rename& operation, const Resolve
                     const Resolved& to);
 
 // Gives a new file the owner, group, mode and ACL of the file that it replaces, if that has a mode.
-void keep_rights(const Asker* asker, const FileRow& replaced, InodeAttributes& attributes);
+// Otherwise it only fills in owner and group, and not for a copy.
+void keep_rights(const Asker* asker, const FileRow& replaced, bool is_copy,
+                 InodeAttributes& attributes);
 
 }  // namespace dogfs::metadata

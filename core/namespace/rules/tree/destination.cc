@@ -95,10 +95,12 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
   // A put passes on the attributes of the file that it replaces, whose bytes were others.
   if (origin == Origin::kRequest) asked.protection.drop_capability();
   const bool of_other_file = origin == Origin::kSource;
-  const bool keeps_rights = of_other_file || (origin == Origin::kRequest && !asked.mode);
+  // S3 cannot name a mode, so a put of an object has one only from the source of a copy.
+  const bool is_copy = of_other_file || (origin == Origin::kRequest && object_ && asked.mode);
+  const bool keeps_rights = is_copy || (origin == Origin::kRequest && !asked.mode);
   // Mutant M3005: a put of an object resets the file's owner and mode.
   if (tables.has_admission() && keeps_rights && !(object_ && MUTANT("M3005")))
-    if (const auto old = replaced_row(tables)) keep_rights(entry.asker, *old, asked);
+    if (const auto old = replaced_row(tables)) keep_rights(entry.asker, *old, is_copy, asked);
   if (keep_ && !object_)
     version_ = find_label(asked.labels, LabelKind::kXattr, kVersionLabel).value_or("");
   if (tables.keeps_objects() && !keep_) {

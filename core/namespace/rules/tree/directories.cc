@@ -164,7 +164,7 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
                    Resolved& from, const Resolved& to) {
   if (tables.any_quota()) {
     const bool goes = to.entry && !is_kept(tables, operation.keep, to.entry);
-    const Use replaced = goes ? tables.use_of(*to.entry) : Use();
+    const Use replaced = goes ? freed_with(tables, *to.entry) : Use();
     TRY_VOID(check_quota_of_moves(tables, {{from.parent(), tables.use_of(*from.entry)}},
                                   to.parent(), replaced));
   }

@@ -10,8 +10,10 @@
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/directory_times.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
@@ -67,7 +69,7 @@ Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t len
   if (!tables.any_quota()) return {};
   const bool goes = target.entry && !is_kept(tables, keep, target.entry);
   const Growth growth{.more = {.bytes = length, .entries = 1},
-                      .less = goes ? tables.use_of(*target.entry) : Use()};
+                      .less = goes ? freed_with(tables, *target.entry) : Use()};
   return check_quota(tables, target.parent(), growth);
 }
 
@@ -161,6 +163,7 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
     return Done{};
   }
   FileRow row = *tables.file(target.entry->file());
+  begin_awaited_retention(tables, entry, target.parent(), operation.labels, row);
   TRY(asked, changed_attributes(entry.asker, kind, row.attributes, operation));
   TRY(changed, attributes_of_changed_file(tables, entry, row, std::move(asked), operation.path));
   if (row.posix.is_linked() && counts_as_locked(changed.labels))
