@@ -62,6 +62,11 @@ class TreeSteps {
         has_label(source.inode.labels, metadata::kImpliedLabel) && to.rfind('/') > 0;
     CO_TRY_VOID(note(co_await client_.make_directory(
         {.path = to, .parents = true, .policy = {}, .implied = implied})));
+    // A private directory is private before its files arrive.
+    if (source.inode.mode) {
+      *source.inode.mode |= 0700;
+      CO_TRY_VOID(co_await give_attributes(to, std::move(source)));
+    }
     if (!implied) co_return Result<void>();
     const auto moved = co_await client_.rename(metadata::Rename{slash_of(from), slash_of(to)});
     if (moved) slashes_taken_.insert(slash_of(from));
@@ -80,6 +85,10 @@ class TreeSteps {
     if (layout != metadata::Layout())
       CO_TRY_VOID(note(co_await client_.set_layout(to, layout, false)));
     if (quota != metadata::Quota()) CO_TRY_VOID(note(co_await client_.set_quota(to, quota)));
+    co_return co_await give_attributes(std::move(to), std::move(source));
+  }
+
+  Task<Result<void>> give_attributes(std::string to, metadata::Attributes source) {
     metadata::SetAttributes change{
         .path = to, .mode = source.inode.mode, .modified = source.modified};
     change.protection = same_protection(source.inode);
