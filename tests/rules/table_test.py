@@ -4,12 +4,13 @@
 
 A step must keep the setting's promise, or be refused as tools/manual/rules.md says. A new writer or
 operation is a function in steps.py, and a new setting is a class in settings.py. The test needs
-root, /dev/fuse, and libdogfs beside the program.
+root, /dev/fuse, and libdogfs beside the program. DOGFS_TEST_GROUPS=4 splits the metadata first.
 """
 
 import concurrent.futures
 import errno
 import itertools
+import os
 import sys
 import unittest
 
@@ -96,6 +97,29 @@ class Table(unittest.TestCase):
     def setUpClass(cls):
         cls.via = Interfaces(cls.addClassCleanup, "--meta", 1, "--chunk", 3, "--policy", "rs-2-1")
         cls.via.command("trash", "1d")
+        if groups := os.environ.get("DOGFS_TEST_GROUPS"):
+            cls.via.command("admin", "groups", "split", "--into", groups)
+
+    def test_a_copy_that_moves_its_bytes_stays_private(self):
+        via = self.via
+        via.command("mkdir", "-p", "/secrets/weak", "--policy", "rep-1")
+        via.python.put("/secrets/weak/file", bytes(20_000))
+        via.mounted("/secrets/weak/file").chmod(0o600)
+        via.command("cp", "/secrets/weak/file", "/secrets/native")
+        via.s3("PUT", "/secrets/s3", headers={"x-amz-copy-source": "/secrets/weak/file"})
+        for path in "/secrets/native", "/secrets/s3":
+            self.assertEqual(via.mounted(path).stat().st_mode, 0o100600, path)
+
+    def test_a_tree_that_moves_in_part_stays_private(self):
+        via = self.via
+        via.command("mkdir", "-p", "/home/tree")
+        via.rest("PUT", "/quota", {"path": "/home", "bytes": 100})
+        via.mounted("/home/tree").chmod(0o700)
+        for name in "linked", "single":
+            via.python.put("/home/tree/" + name, b"secret")
+        via.mounted("/home/link").hardlink_to(via.mounted("/home/tree/linked"))
+        self.assertRaisesRegex(Refused, "hard links", via.command, "mv", "/home/tree", "/tree")
+        self.assertEqual(via.mounted("/tree").stat().st_mode, 0o40700)
 
     def cross(self, setting):
         cells = [Cell(setting, *pair) for pair in itertools.product(steps.WRITERS, steps.LATER)]

@@ -109,6 +109,27 @@ TEST_CASE("hard links bring no bytes past a quota") {
   });
 }
 
+TEST_CASE("a quota regains no bytes that a hard link keeps") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.must(MakeDirectory{.path = "/top/a/tree"});
+    fs.put("/top/a/tree/f", "large", 5);
+    fs.put("/top/next", "large", 5);
+    fs.must(SetQuota{"/top/a", {.bytes = 8}});
+    fs.link("/top/a/tree/f", "/top/a/link");
+    const ObjectWrite object{AdmittingCluster::key("a/tree/f")};
+    for (const Operation& operation : std::vector<Operation>{
+             PutInline{.path = "/top/a/tree/f", .content = "large"},
+             PutInline{.content = "large", .object = object}, Rename{"/top/next", "/top/a/tree/f"},
+             CopyObject{.from = AdmittingCluster::key("a/link"),
+                        .to = {AdmittingCluster::key("a/moved")},
+                        .move = true}})
+      CHECK_EQ(fs.tries(operation), "no_space");
+    CHECK_EQ(fs.tries(Rename{"/top/a/tree", "/top/tree"}), "too_large");
+    fs.must(Rename{"/top/a/link", "/top/a/tree/link"});
+    CHECK_EQ(fs.tries(Rename{"/top/a/tree", "/top/tree"}), "ok");
+  });
+}
+
 TEST_CASE("a tree enters another encrypted directory only without plain files") {
   in_each_cluster([](AdmittingCluster& fs) {
     fs.put("/top/a/plain", "plain", 5);
@@ -176,6 +197,50 @@ TEST_CASE("a version that appends made gets its retention when it is removed") {
     fs.must(Remove{"/top/log"});
     CHECK(counts_as_locked(fs.version("log", id).labels));
   });
+}
+
+TEST_CASE("a pause finishes a version of appends, and their writer goes on in a new version") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.retain();
+    const auto log =
+        std::get<AppendOpened>(fs.must(OpenAppend{.path = "/top/log", .create = true}));
+    fs.must(BeginSeal{.file = log.file, .block = log.block.block});
+    const std::string id = fs.version("log").version;
+    for (const bool is_finished : {false, true}) {
+      fs.wall.nanoseconds += kAppendPauseSeconds / 2 * 1'000'000'000;
+      fs.end_unclaimed();
+      CHECK_EQ(counts_as_locked(fs.version("log").labels), is_finished);
+    }
+    const Reply again = fs.must(OpenAppend{.path = "/top/log", .continues = true});
+    CHECK(std::get<AppendOpened>(again).file == log.file);
+    CHECK_NE(fs.version("log").version, id);
+    CHECK(counts_as_locked(fs.version("log", id).labels));
+  });
+}
+
+TEST_CASE("neither a shorter retention nor encryption in place frees an unfinished version") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.retain();
+    const InodeName file = fs.create("/top/f", 1);
+    const Label label = RetentionRequest{.mode = RetentionMode::kCompliance, .until = 5}.label();
+    const LabelChange shorter{label.kind, label.name, label.value};
+    for (const Operation& operation :
+         std::vector<Operation>{ChangeObject{AdmittingCluster::key("f"), {shorter}},
+                                SetAttributes{.path = "/top/f", .labels = {shorter}},
+                                WriteInode{.inode = file, .change = {.label = shorter}},
+                                PutInline{.path = "/top/f",
+                                          .condition = PublishCondition::kRewrite,
+                                          .version = fs.version("f").file_version(),
+                                          .key = KeyReference{.ring_key = 1}}})
+      CHECK_EQ(fs.tries(operation), "denied");
+  });
+}
+
+TEST_CASE("a put keeps the owner of a file without a mode") {
+  AdmittingCluster fs(0);
+  fs.must(PutInline{.path = "/top/f", .attributes = {.owner = "ada"}});
+  fs.must(PutInline{.object = ObjectWrite{AdmittingCluster::key("f")}});
+  CHECK_EQ(fs.status("/top/f").owner, "ada");
 }
 
 TEST_CASE("a replacement keeps a private file private, unless it names a mode") {

@@ -153,9 +153,11 @@ class NameModel {
   // A put gives the name a new file, and leaves the old file to its other names.
   void replace(const std::string& path) {
     if (at(path) != nullptr && at(path)->is_directory) return;
+    const uint32_t mode = at(path) != nullptr ? at(path)->mode : InodeStatus::kNoMode;
     fs_.put(path, "put", 3);
     names_[path] = new_node(false, fs_.status(path).file);
     at(path)->bytes = "put";
+    at(path)->mode = mode;
   }
 
   void change_file(const std::string& path) {
