@@ -16,11 +16,11 @@ namespace {
 // A segment takes as much of a row as so many extents.
 constexpr size_t kExtentsPerSegment = 5;
 
-enum class Protection : uint8_t { kNone, kRing, kCustomer };
+enum class KeyedBy : uint8_t { kNone, kRing, kCustomer };
 
-Protection protection_of(const FileRow& row) {
-  if (row.segments.empty()) return Protection::kNone;
-  return row.segments.front().key.by_customer() ? Protection::kCustomer : Protection::kRing;
+KeyedBy keyed_by(const FileRow& row) {
+  if (row.segments.empty()) return KeyedBy::kNone;
+  return row.segments.front().key.by_customer() ? KeyedBy::kCustomer : KeyedBy::kRing;
 }
 
 // Whether both paths have their encryption from the same directory. The trash inherits the
@@ -138,7 +138,7 @@ Result<> join_segments(FileRow& row, const FileRow& added) {
     return {};
   }
   if (added.length() == 0) return {};
-  if (protection_of(row) != protection_of(added))
+  if (keyed_by(row) != keyed_by(added))
     return fail(Code::kPrecondition,
                 "files that are not encrypted in the same way cannot be joined without moving "
                 "bytes; get them and put them again as one");
