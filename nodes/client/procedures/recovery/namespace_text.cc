@@ -296,17 +296,22 @@ Result<json> pending_line(const key::Parsed& key, std::string_view value) {
 
 Result<json> server_line(std::string_view value) {
   TRY(node, placement::decode_node(value));
-  return json{{"kind", "server"},
-              {"id", node.id.value},
-              {"name", bytes_to_json(node.name)},
-              {"store", hex(node.store)},
-              {"address", bytes_to_json(node.address)},
-              {"zone", bytes_to_json(node.zone)},
-              {"disks", node.disks},
-              {"capacity_bytes", node.capacity_bytes},
-              {"used_bytes", node.used_bytes},
-              {"state", static_cast<int>(node.state)},
-              {"changed", node.changed.value}};
+  json line{{"kind", "server"},
+            {"id", node.id.value},
+            {"name", bytes_to_json(node.name)},
+            {"store", hex(node.store)},
+            {"address", bytes_to_json(node.address)},
+            {"zone", bytes_to_json(node.zone)},
+            {"disks", node.disks},
+            {"capacity_bytes", node.capacity_bytes},
+            {"used_bytes", node.used_bytes},
+            {"state", static_cast<int>(node.state)},
+            {"changed", node.changed.value}};
+  if (node.newest_version > 0) line["newest_version"] = node.newest_version;
+  if (node.slow != placement::Slowness::kNone) line["slow"] = static_cast<int>(node.slow);
+  for (const placement::DirectoryStart& start : node.starts)
+    line["starts"].push_back({hex(start.directory), start.count, hex(InodeId(start.life))});
+  return line;
 }
 
 // --- Lines to rows ---
@@ -506,6 +511,12 @@ ImportedRow server_row(const Line& line) {
   node.used_bytes = integer<uint64_t>(line.at("used_bytes"));
   node.state = static_cast<placement::NodeState>(integer<uint8_t>(line.at("state")));
   node.changed = MapVersion(integer<uint64_t>(line.at("changed")));
+  node.newest_version = optional_at<uint32_t>(line, "newest_version").value_or(0);
+  node.slow = static_cast<placement::Slowness>(optional_at<uint8_t>(line, "slow").value_or(0));
+  for (const json& start : line.value("starts", json::array()))
+    node.starts.push_back({.directory = StoreId(number_of(start.at(0).get<std::string>())),
+                           .count = integer<uint64_t>(start.at(1)),
+                           .life = number_of(start.at(2).get<std::string>())});
   return {key::node(node.id), placement::encode_node(node)};
 }
 
