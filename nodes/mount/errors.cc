@@ -35,6 +35,8 @@ int errno_of(metadata::Obstacle obstacle) {
 
 int errno_of(const Error& error) {
   if (error.is(Code::kUnknown)) return EIO;
+  // link(2) does not say that the existing name is a directory's.
+  if (error.is(Code::kExists) && error.is(Reason::kIsDirectory)) return EEXIST;
   switch (error.reason) {
     case Reason::kNotDirectory: return ENOTDIR;
     case Reason::kIsDirectory: return EISDIR;
