@@ -119,7 +119,7 @@ bool is_mounted_somewhere(const MountEntry& mount) {
 
 // The worker answers this attribute without the cluster.
 bool is_dead_mount(const MountEntry& mount) {
-  return ::getxattr(mount.directory.c_str(), "security.dogfs", nullptr, 0) < 0 &&
+  return ::getxattr(mount.directory.c_str(), "system.dogfs", nullptr, 0) < 0 &&
          (errno == ENOTCONN || errno == ECONNABORTED);
 }
 
