@@ -1,6 +1,7 @@
 """What the mount and the simulator assume of the kernel, checked against Linux."""
 
 import concurrent.futures
+import contextlib
 import ctypes
 import errno
 import fcntl
@@ -29,6 +30,22 @@ def abridge(data):
                     for byte, run in itertools.groupby(data))
 
 
+def chunk_servers_of(cluster):
+    return [row["pid"] for row in cluster.rows("cluster", "status")
+            if row.get("name", "").startswith("chunk-")]
+
+
+@contextlib.contextmanager
+def frozen(processes):
+    for process in processes:
+        os.kill(process, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for process in processes:
+            os.kill(process, signal.SIGCONT)
+
+
 class ScriptedMount:
     """Makes the calls of kernel_calls.txt."""
 
@@ -36,8 +53,7 @@ class ScriptedMount:
         self.mount = mount
         self.files, self.mappings = {}, {}
         self.fetched = self.modified = 0
-        self.chunk_servers = [row["pid"] for row in mount.cluster.rows("cluster", "status")
-                              if row.get("name", "").startswith("chunk-")]
+        self.chunk_servers = chunk_servers_of(mount.cluster)
 
     def call(self, name, *words):
         top = self.mount.directory
@@ -99,14 +115,9 @@ class ScriptedMount:
 
     def crash(self, file, offset, data):
         worker = self.mount.process()
-        for server in self.chunk_servers:
-            os.kill(server, signal.SIGSTOP)
-        try:
+        with frozen(self.chunk_servers):
             self.write(file, offset, data)
             self.mount.signal(signal.SIGKILL)
-        finally:
-            for server in self.chunk_servers:
-                os.kill(server, signal.SIGCONT)
         eventually(lambda: self.mount.process() not in (0, worker), "another worker")
 
 
@@ -126,6 +137,26 @@ class KernelModel(MountCase):
                 result = errno.errorcode[error.errno]
             with self.subTest(line=number):
                 self.assertEqual(call if result is None else f"{call} = {result}", line)
+
+    def test_open_files_outlive_a_worker_that_dies_during_an_invalidation(self):
+        (self.a / "f").write_bytes(b"f" * 100_000)
+        mount = self.own_mount("--hard")
+        worker = mount.process()
+        file = self.enterContext(open(mount.directory / "f", "rb", buffering=0))
+
+        def is_invalidating():
+            os.fstat(file.fileno())
+            threads = pathlib.Path(f"/proc/{worker}/task").glob("*/stat")
+            return mount.metric("invalidations_total") and any(
+                ") D " in thread.read_text() for thread in threads)
+
+        with frozen(chunk_servers_of(self.cluster)):
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_WILLNEED)
+            os.chmod(self.a / "f", 0o600)
+            eventually(is_invalidating, "an invalidation that waits for the read")
+            mount.signal(signal.SIGKILL)
+        eventually(lambda: mount.process() not in (0, worker), "another worker")
+        self.assertEqual(abridge(file.read()), "f*100000")
 
     def test_followers_get_exactly_the_appended_bytes(self):
         lines = [b"%d %s\n" % (number, b"." * (number % 70)) for number in range(600)]

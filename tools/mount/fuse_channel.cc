@@ -9,6 +9,8 @@
 
 #include <fcntl.h>
 #include <linux/fuse.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -24,6 +26,22 @@ constexpr size_t kRequestBytesMax = kFuseTransferBytesMax + (8 * limits::kKiB);
 constexpr size_t kInvalidationThreadsMax = 32;
 // FUSE_DIRECT_IO_ALLOW_MMAP, in the second word of flags.
 constexpr uint32_t kMapsDirectFiles = 1 << 4;
+constexpr int kEarlyDescriptors = 1024;  // those of the event loop are among them
+
+// An invalidation may wait, unkillably, for a request that the worker has read. The kernel fails
+// that request when the worker's device closes, so the waiting thread must not keep it open. This
+// gives the thread descriptors of its own, without sockets and with `spare` as its device. The
+// calls are raw, because sanitizers assume that threads share their descriptors.
+void leave_device_of_worker(int device, int spare) {
+  thread_local bool has_left = false;
+  if (std::exchange(has_left, true) || spare >= kEarlyDescriptors / 2 ||
+      ::syscall(SYS_close_range, kEarlyDescriptors, ~0U, CLOSE_RANGE_UNSHARE) != 0)
+    return;
+  ::syscall(SYS_dup3, spare, device, O_CLOEXEC);
+  for (int number = STDERR_FILENO + 1; number < kEarlyDescriptors; ++number)
+    if (struct stat file{}; ::syscall(SYS_fstat, number, &file) == 0 && S_ISSOCK(file.st_mode))
+      ::syscall(SYS_close, number);
+}
 
 }  // namespace
 
@@ -33,6 +51,9 @@ FuseChannel::FuseChannel(net::Loop& loop, net::Process& process, Descriptor devi
       invalidations_(kInvalidationThreadsMax, std::make_shared<net::Gate>(process, loop.io())) {}
 
 Task<Result<void>> FuseChannel::open(FuseShell& shell, Handshake& handshake) {
+  CO_TRY(spare,
+         clone_fuse_device(Descriptor(::fcntl(device_.native_handle(), F_DUPFD_CLOEXEC, 0))));
+  spare_device_ = std::move(spare);
   shell_ = &shell;
   handshake_ = &handshake;
   shell.keep_bytes = [this](ByteView bytes) { return keep(bytes); };
@@ -140,15 +161,24 @@ Buffer FuseChannel::keep(ByteView bytes) {
   return std::exchange(memory_, MutableBuffer()).freeze().slice(offset, bytes.size());
 }
 
+Task<> FuseChannel::notify(std::function<int()> call) {
+  co_await offload(
+      env_.operations(), invalidations_, 0,
+      [device = device_.native_handle(), spare = spare_device_.get(), call = std::move(call)] {
+        leave_device_of_worker(device, spare);
+        return call();
+      });
+}
+
 // It fails only for a node that the kernel does not have, which needs no invalidation.
 Task<> FuseChannel::invalidate(mount::NodeNumber node, uint64_t offset) {
-  co_await offload(env_.operations(), invalidations_, 0, [session = session_, node, offset] {
+  return notify([session = session_, node, offset] {
     return ::fuse_lowlevel_notify_inval_inode(session, node, static_cast<off_t>(offset), 0);
   });
 }
 
 Task<> FuseChannel::forget_name(mount::NodeNumber directory, std::string name) {
-  co_await offload(env_.operations(), invalidations_, 0, [session = session_, directory, name] {
+  return notify([session = session_, directory, name = std::move(name)] {
     return ::fuse_lowlevel_notify_inval_entry(session, directory, name.c_str(), name.size());
   });
 }

@@ -4,6 +4,7 @@
 // reads which the loop has to answer. It lives as long as the worker's process.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -43,9 +44,12 @@ class FuseChannel final : public mount::KernelCaches {
   Result<void> answer_handshake(Handshake& handshake);
   void dispatch(void* request, size_t size);
   Buffer keep(ByteView bytes);
+  // Makes the call on another thread.
+  Task<> notify(std::function<int()> call);
 
   Env& env_;
   asio::posix::stream_descriptor device_;
+  Descriptor spare_device_;  // a clone from which no request is read
   net::BlockingPool invalidations_;
   fuse_session* session_ = nullptr;
   FuseShell* shell_ = nullptr;
