@@ -14,7 +14,7 @@ from patience import PATIENCE  # noqa: E402
 
 TOOLS = HERE.parents[1] / "tools"
 PLACES = {"*.service": "lib/systemd/system", "*.target": "lib/systemd/system", "*.conf": "etc/dogfs",
-          "*-generator": "lib/systemd/system-generators", "mount.fuse.dogfs": "sbin",
+          "*-generator": "lib/systemd/system-generators", "*.fuse.dogfs": "sbin",
           "postinst": "test"}
 BOOT_SECONDS_MAX = 6 * PATIENCE
 

@@ -283,14 +283,15 @@ class Situations(MountCase):
             f"_netdev,nofail,ro,noexec,allow_other,memory=64MiB,log={mount.log},x-a=b 0 0\n")
         # mount(8) looks for its helpers only in /sbin, which gets one in a namespace of its own.
         script = f"""mkdir helpers
-            sed 's,/usr/bin/dogfs,{PROGRAM},' {ROOT}/tools/package/mount.fuse.dogfs \
-                >helpers/mount.fuse.dogfs
-            chmod +x helpers/mount.fuse.dogfs
+            cp {ROOT}/tools/package/*.fuse.dogfs helpers
+            sed -i 's,/usr/bin/dogfs,{PROGRAM},' helpers/*
             mount --bind helpers /sbin
             mount --fstab fstab -a && mount --fstab fstab -a
             findmnt -no OPTIONS {mount.directory}
             cat {mount.directory}/f
-            umount {mount.directory}"""
+            umount {mount.directory} <{mount.directory}/f 2>&1 | grep -q 'target is busy'
+            umount -c {mount.directory}
+            [[ $(<{mount.log}) == *unmounted* ]]"""
         (self.cluster.place / "boot").write_text(script)
         said = shell("unshare --mount bash -e boot", self.cluster.place,
                      env=self.cluster.environment)

@@ -58,6 +58,8 @@ class WholeTrees(MountCase):
         self.assertEqual(shell(f"rsync -aAXHni {local}/tree/ synced", self.b), "")
         self.assertEqual(self.cluster.dogfs("cat", self.path + "/tree/team/%dogfs%caf%E9"),
                          b"caf\xe9\n")
+        self.assertIn("label", self.cluster.rows("stat", self.path + "/tree/team")[0]["security"])
+        self.assertIn(b"default_acl", self.cluster.dogfs("stat", self.path + "/tree/team"))
         self.cluster.dogfs("cp", "-r", self.path + "/tree/team", self.path + "/team")
         show = "getfacl team team/below team/narrowed"
         self.assertEqual(shell(show, self.b), shell(show, local / "tree"))

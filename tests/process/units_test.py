@@ -58,9 +58,17 @@ class Units(unittest.TestCase):
                                           "a:1:/ /early fuse.dogfs ro 0 0\n"
                                           "a:/ /other nfs _netdev 0 0\n")
         self.call(PACKAGE / "dogfs-fstab-generator", "units", SYSTEMD_FSTAB="fstab")
-        (drop_in,) = self.place.glob("units/*/*")
+        (drop_in,) = self.place.glob("units/*.mount.d/*")
         self.assertEqual(drop_in.parent.name, "srv-my\\x20dogs.mount.d")
         self.assertEqual(setting(drop_in, "After"), ["dogfs-servers.target", "modprobe@fuse.service"])
+
+    def test_servers_do_not_wait_for_a_home_that_they_serve(self):
+        (self.place / "fstab").write_text("a:1:/ /home fuse.dogfs hard 0 0\n")
+        self.call(PACKAGE / "dogfs-fstab-generator", "units", SYSTEMD_FSTAB="fstab")
+        for name in ("meta", "chunk", "chunk@"):
+            drop_in = self.place / f"units/dogfs-{name}.service.d/dogfs.conf"
+            self.assertEqual(setting(drop_in, "ProtectHome"), ["no"])
+            self.assertEqual(setting(drop_in, "ReadOnlyPaths"), ["/"])
 
 
 if __name__ == "__main__":

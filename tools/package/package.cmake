@@ -43,7 +43,8 @@ install(PROGRAMS ${package}/dogfs-fstab-generator DESTINATION lib/systemd/system
         COMPONENT debian EXCLUDE_FROM_ALL)
 dogfs_debian_files(/etc/dogfs ${package}/meta.conf ${package}/chunk.conf ${package}/gateway.conf
                    ${package}/chunks.conf ${package}/mount.conf)
-install(PROGRAMS ${package}/mount.fuse.dogfs DESTINATION sbin COMPONENT debian EXCLUDE_FROM_ALL)
+install(PROGRAMS ${package}/mount.fuse.dogfs ${package}/umount.fuse.dogfs DESTINATION sbin
+        COMPONENT debian EXCLUDE_FROM_ALL)
 dogfs_debian_files(share/bash-completion/completions ${package}/completion.bash RENAME dogfs)
 dogfs_debian_files(share/zsh/vendor-completions ${package}/completion.zsh RENAME _dogfs)
 dogfs_debian_files(share/man/man1 ${manual})
