@@ -279,8 +279,9 @@ Task<> ClusterCalls::settle_caches(InodePointer inode) {
   co_await parts_.kernel.invalidate(node, 0);
   // Only now, or the zeros behind the old end in the last page would become bytes of the file.
   if (length > 0 && !inode->is_directory() && inode->status->type == metadata::FileType::kRegular)
-    parts_.kernel.extend(node, std::min({length, inode->status->length,
-                                         inode->open ? inode->open->length_shown_max : length}));
+    co_await parts_.kernel.extend(node,
+                                  std::min({length, inode->status->length,
+                                            inode->open ? inode->open->length_shown_max : length}));
   inode->invalidated_changes = std::max(inode->invalidated_changes, seen);
 }
 

@@ -29,7 +29,7 @@ Task<Outcome<Stat>> FileSystem::stat(NodeNumber node, HandleNumber handle) {
   CO_TRY(inode, parts_.inodes.held(node));
   CO_TRY_VOID(co_await renew_status(inode));
   CO_TRY_VOID(co_await learn_owners(inode));
-  co_await pages_.uncover_growth(inode);
+  co_await pages_.uncover_change(inode);
   barrier_.note_stat(node);
   co_return handle != 0 ? PageCache::for_kernel(*inode, stat_of(*inode))
                         : pages_.for_program(*inode, stat_of(*inode));

@@ -214,7 +214,7 @@ Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer 
 
   if (uses_pages) inode->in_kernel.may_have_last_page = true;
   if (uses_pages == place.appends) PageCache::give_up_pages(*inode);
-  PageCache::keep_pages(*inode, std::max(inode->status->length, place.offset + length));
+  PageCache::keep_pages(*inode, WriteBack::shown_status(*inode).length);
   if (place.appends && !uses_pages) co_await pages_.drop_last_page(inode, place.offset);
   if (is_marked) co_return Outcome<>();
   CO_TRY_VOID(co_await writes_.drain(inode));

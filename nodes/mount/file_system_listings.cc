@@ -119,7 +119,7 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
   parts_.inodes.find_at(*inode, listing.directory, listed.name);
   parts_.inodes.accept(*inode, *attributes.status, listing.asked);
   if (!attributes.link_target.empty()) inode->target = attributes.link_target;
-  if (PageCache::hides_growth(*inode)) {
+  if (PageCache::hides_change(*inode)) {
     calls_.settle_caches_soon(std::exchange(inode, nullptr));
     return {};
   }

@@ -31,7 +31,7 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   const Instant asked = parts_.env.now();
   const auto found = co_await calls_.look_up(std::move(parent), name);
   if (caller.thread == 0) has_unknown_threads_ = true;
-  if (found) co_await pages_.uncover_growth(*found);
+  if (found) co_await pages_.uncover_change(*found);
   if (const auto retry = retrying_.find(caller.thread); retry != retrying_.end()) {
     retry->second.told += parts_.env.now() - asked;
     if (!found) retry->second.found_nothing = true;

@@ -60,14 +60,16 @@ void PageCache::give_up_pages(Inode& inode) {
   inode.in_kernel.has_doubtful_pages = true;
 }
 
-bool PageCache::hides_growth(const Inode& inode) {
+bool PageCache::hides_change(const Inode& inode) {
   return inode.open && inode.invalidated_changes != inode.foreign_changes &&
-         inode.status->length > inode.in_kernel.length;
+         (inode.status->length != inode.in_kernel.length ||
+          inode.status->modified != inode.in_kernel.modified);
 }
 
-// Linux sets a new length before it drops the pages, and another reader may come between.
-Task<> PageCache::uncover_growth(InodePointer inode) {
-  if (hides_growth(*inode)) co_await calls_.settle_caches(std::move(inode));
+// Linux sets a new length before it drops the pages, and another reader may come between. It
+// also discards a reply that an invalidation has overtaken, and reads pages that are yet to go.
+Task<> PageCache::uncover_change(InodePointer inode) {
+  if (hides_change(*inode)) co_await calls_.settle_caches(std::move(inode));
 }
 
 // A read that begins from now on brings the appended bytes.

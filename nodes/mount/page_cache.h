@@ -21,10 +21,10 @@ class PageCache {
   // The reply to a change of attributes, whose time the kernel takes without dropping pages.
   static Stat after_change(Inode& inode, Stat stat);
 
-  // Another client has extended an open file, and the kernel's last page still ends in zeros.
-  static bool hides_growth(const Inode& inode);
-  // Call it before the kernel gets the length.
-  Task<> uncover_growth(InodePointer inode);
+  // Another client has written to an open file, and the kernel still has the old pages.
+  static bool hides_change(const Inode& inode);
+  // Call it before the kernel gets the attributes.
+  Task<> uncover_change(InodePointer inode);
 
   // After a change that the kernel has also made in its pages.
   static void keep_pages(Inode& inode, uint64_t length);

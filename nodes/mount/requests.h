@@ -127,7 +127,8 @@ class KernelCaches {
   // waiting for, but stat(2) still shows them.
   virtual void outdate(NodeNumber node) = 0;
   // Raises the kernel's length of the file, which sendfile(2) and mappings use without asking.
-  virtual void extend(NodeNumber node, uint64_t length) = 0;
+  // It waits for a read of the last page.
+  virtual Task<> extend(NodeNumber node, uint64_t length) = 0;
   // Whether a descriptor that bypasses the pages can be mapped as shared, as from Linux 6.6 on.
   virtual bool maps_direct_files() const = 0;
 };

@@ -201,7 +201,8 @@ class KernelModel(MountCase):
         mount = self.cluster.mount_point()
         self.enterContext(subprocess.Popen(
             ["unshare", "--pid", "--fork", PROGRAM, "mount", "--foreground", "--path", self.path,
-             "--log", mount.log, mount.directory], env=self.cluster.environment))
+             "--log", mount.log, mount.directory], env=self.cluster.environment,
+            stderr=subprocess.DEVNULL))
         self.addCleanup(mount.close)
         eventually(lambda: is_mounted(mount.directory), "the mount")
         with concurrent.futures.ThreadPoolExecutor(4) as pool:

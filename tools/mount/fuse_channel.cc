@@ -183,16 +183,22 @@ Task<> FuseChannel::forget_name(mount::NodeNumber directory, std::string name) {
   });
 }
 
-// These two touch no page, so the kernel waits for no request.
+// It touches no page, so the kernel waits for no request.
 void FuseChannel::outdate(mount::NodeNumber node) {
   ::fuse_lowlevel_notify_inval_inode(session_, node, -1, 0);
 }
 
-void FuseChannel::extend(mount::NodeNumber node, uint64_t length) {
-  fuse_bufvec no_bytes{};
-  no_bytes.count = 1;
-  ::fuse_lowlevel_notify_store(session_, node, static_cast<off_t>(length), &no_bytes,
-                               FUSE_BUF_NO_SPLICE);
+// Only a store of at least one byte raises the length. Linux raises it before it copies, so a byte
+// without an address gives EFAULT and changes no page. libfuse would log that error.
+Task<> FuseChannel::extend(mount::NodeNumber node, uint64_t length) {
+  return notify([device = device_.native_handle(), node, length] {
+    fuse_notify_store_out store{.nodeid = node, .offset = length - 1, .size = 1, .padding = 0};
+    fuse_out_header header{
+        .len = sizeof header + sizeof store + 1, .error = FUSE_NOTIFY_STORE, .unique = 0};
+    const std::array<iovec, 3> parts{
+        {{&header, sizeof header}, {&store, sizeof store}, {nullptr, 1}}};
+    return static_cast<int>(::writev(device, parts.data(), parts.size()));
+  });
 }
 
 }  // namespace dogfs::tool

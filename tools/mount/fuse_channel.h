@@ -35,7 +35,7 @@ class FuseChannel final : public mount::KernelCaches {
   Task<> invalidate(mount::NodeNumber node, uint64_t offset) override;
   Task<> forget_name(mount::NodeNumber directory, std::string name) override;
   void outdate(mount::NodeNumber node) override;
-  void extend(mount::NodeNumber node, uint64_t length) override;
+  Task<> extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return maps_direct_files_; }
 
  private:

@@ -36,7 +36,7 @@ class NoKernel final : public mount::KernelCaches {
   Task<> invalidate(mount::NodeNumber /*node*/, uint64_t /*offset*/) override { co_return; }
   Task<> forget_name(mount::NodeNumber /*directory*/, std::string /*name*/) override { co_return; }
   void outdate(mount::NodeNumber /*node*/) override {}
-  void extend(mount::NodeNumber /*node*/, uint64_t /*length*/) override {}
+  Task<> extend(mount::NodeNumber /*node*/, uint64_t /*length*/) override { co_return; }
   bool maps_direct_files() const override { return false; }
 };
 

@@ -122,9 +122,9 @@ void Kernel::outdate(mount::NodeNumber node) {
   if (const auto found = inodes_.find(node); found != inodes_.end()) outdate_stat(*found->second);
 }
 
-void Kernel::extend(mount::NodeNumber node, uint64_t length) {
+Task<> Kernel::extend(mount::NodeNumber node, uint64_t length) {
   const auto found = inodes_.find(node);
-  if (found == inodes_.end() || length <= found->second->stat.length) return;
+  if (found == inodes_.end() || length <= found->second->stat.length) co_return;
   found->second->stat.length = length;
   outdate_stat(*found->second);
 }

@@ -131,7 +131,7 @@ class Kernel : private mount::KernelCaches {
   Task<> invalidate(mount::NodeNumber node, uint64_t offset) override;
   Task<> forget_name(mount::NodeNumber directory, std::string name) override;
   void outdate(mount::NodeNumber node) override;
-  void extend(mount::NodeNumber node, uint64_t length) override;
+  Task<> extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return traits_.maps_direct_files; }
 
   Task<> run_mounted(Nursery& releases, std::function<Task<>()> work);

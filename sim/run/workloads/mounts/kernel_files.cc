@@ -204,7 +204,7 @@ SystemCall<uint64_t> Kernel::copy_range(Descriptor from, uint64_t from_offset, D
       co_await files_.copy_range(from.opened.handle, from_offset, to.opened.handle, range);
   outdate_stat(*to.node);
   drop_pages(*to.node);
-  if (copied && *copied > 0) extend(to.node->number, range.offset + *copied);
+  if (copied && *copied > 0) co_await extend(to.node->number, range.offset + *copied);
   co_return copied;
 }
 
