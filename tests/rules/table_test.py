@@ -4,7 +4,7 @@
 
 A step must keep the setting's promise, or be refused as tools/manual/rules.md says. A new writer or
 operation is a function in steps.py, and a new setting is a class in settings.py. The test needs
-root, /dev/fuse, and libdogfs beside the program. DOGFS_TEST_GROUPS=4 splits the metadata first.
+root, /dev/fuse, and libdogfs beside the program. DOGFS_TEST_GROUPS=4 runs it with four metadata groups.
 """
 
 import concurrent.futures
@@ -95,10 +95,9 @@ class Cell:
 class Table(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.via = Interfaces(cls.addClassCleanup, "--meta", 1, "--chunk", 3, "--policy", "rs-2-1")
+        cls.via = Interfaces(cls.addClassCleanup, "--meta", 1, "--chunk", 3, "--policy", "rs-2-1",
+                             "--groups", os.environ.get("DOGFS_TEST_GROUPS", "1"))
         cls.via.command("trash", "1d")
-        if groups := os.environ.get("DOGFS_TEST_GROUPS"):
-            cls.via.command("admin", "groups", "split", "--into", groups)
 
     def test_a_copy_that_moves_its_bytes_stays_private(self):
         via = self.via

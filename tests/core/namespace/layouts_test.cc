@@ -102,6 +102,7 @@ TEST_CASE("a file keeps what it was made with, whatever its directory says later
   CHECK_EQ(fs.machine.locate("/d/before", {})->blocks.at(0).cell_bytes, 64 * 1024);
 
   // Joined, each block keeps its own.
+  REQUIRE_EQ(outcome(set(fs, "/d", {.policy = policy("rep-2")})), "ok");
   REQUIRE_EQ(outcome(fs.ask(Concatenate{.path = "/d/before", .sources = {"/d/f"}})), "ok");
   CHECK_EQ(fs.machine.locate("/d/before", {})->blocks.at(0).cell_bytes, 64 * 1024);
   CHECK_EQ(fs.machine.locate("/d/before", {})->blocks.at(1).cell_bytes, 4096);
@@ -116,7 +117,7 @@ TEST_CASE("one file may be made in other blocks and cells, and what is appended 
   REQUIRE_EQ(outcome(fs.ask(put)), "ok");
   CHECK_EQ(in_force(fs, "/small"), "rep-1@2 2MiB@2 8KiB@2");
   const auto opened =
-      fs.ask(OpenAppend{.path = "/small", .create = false, .policy = {}, .attributes = {}});
+      fs.ask(OpenAppend{.path = "/small", .create = false, .policy = put.policy, .attributes = {}});
   REQUIRE_EQ(outcome(opened), "ok");
   const auto& append = std::get<AppendOpened>(*opened);
   CHECK_EQ(append.capacity, 2 * kMiB);

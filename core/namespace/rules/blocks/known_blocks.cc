@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/blocks/uploads.h"
 #include "core/namespace/rules/tree/layouts.h"
 
@@ -116,9 +117,12 @@ void prefer_known_block(Tables& tables, const EntryContext& entry, FileHandle up
       find_known(tables, volume, row, {.length = block.length, .digest = *block.digest});
   if (!known) return;
   Extent& extent = *std::ranges::find(row.extents, id, &Extent::block);
+  // The publication would shorten an extent whose bytes are counted.
+  if (extent.length != block.length && tables.block(known)->pack) return;
   const std::vector<Extent> dropped{extent};
   extent.block = known;
   tables.put(known, upload.file, ReferrerRow{.home = upload.home});
+  note_packed(tables, upload, row, known);
   tables.put(upload, row);
   release_extents(tables, entry, upload.file, dropped, ReferredBlocks(row.extents), Waste::kUnread);
 }
@@ -140,6 +144,7 @@ Response apply(Tables& tables, const EntryContext& entry, const UseBlocks& opera
     row.extents.push_back(
         {.file_offset = row.length(), .length = asked.length, .block = id, .block_offset = 0});
     tables.put(id, operation.file.file, ReferrerRow{.home = operation.file.home});
+    note_packed(tables, operation.file, row, id);
     ++used.blocks;
   }
   if (used.blocks > 0) tables.put(operation.file, row);

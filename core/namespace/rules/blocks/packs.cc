@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/known_blocks.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -62,6 +63,7 @@ void claim(Tables& tables, const Claim& operation, BlockRow block, FileHandle fi
 void note_moved(Tables& tables, BlockId id) {
   BlockRow block = *tables.block(id);
   if (block.moved || !garbage_clock(tables)) return;
+  forget_block(tables, block);
   block.moved = true;
   tables.put(id, block);
 }

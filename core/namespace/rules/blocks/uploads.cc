@@ -10,6 +10,7 @@
 #include "core/namespace/rules/blocks/blocks.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
+#include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/admission.h"
@@ -58,6 +59,8 @@ void give_back(Tables& tables, const EntryContext& entry, FileHandle file, FileR
   const std::vector<Extent> dropped(first, row.extents.end());
   row.extents.resize(kept);
   release_extents(tables, entry, file.file, dropped, ReferredBlocks(row.extents), Waste::kUnread);
+  if (tables.has_admission())
+    for (const Extent& extent : dropped) note_packed(tables, file, row, extent.block);
 }
 
 // --- Start ---

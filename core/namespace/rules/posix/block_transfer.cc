@@ -24,7 +24,8 @@ void count_like_pack(Tables& tables, BlockId id) {
     files.push_back(*file);
   }
   BlockRow row = *tables.block(id);
-  forget_block(tables, row);
+  // Other files and versions may have the whole block, so its digest stays until compaction.
+  if (!tables.has_admission()) forget_block(tables, row);
   row.pack = true;
   tables.put(id, row);
   for (const FileHandle file : files) note_packed(tables, file, *tables.file(file), id);

@@ -94,6 +94,30 @@ TEST_CASE("a moved or linked file shows its weak blocks until they are overwritt
   });
 }
 
+TEST_CASE("a write into a deduplicated block leaves it to other files, until it is compacted") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.must(SetLayout{.path = "/top", .layout = {.content_mode = ContentMode::kDedup}});
+    const KnownBlock known{500, Sha256::of("equal")};
+    const auto put_shares = [&](const std::string& path) {
+      const auto upload = std::get<UploadStarted>(fs.must(StartUpload{.path = path}));
+      const Reply used = fs.must(UseBlocks{upload.file, upload.epoch, 0, {known}});
+      const bool shares = std::get<BlocksUsed>(used).blocks == 1;
+      if (!shares) fs.fill(upload, std::string(500, 'x'), 500, known.digest);
+      fs.must(Publish{.file = upload.file, .epoch = upload.epoch, .path = path, .length = 500});
+      fs.check_all();
+      return shares;
+    };
+    put_shares("/top/a/f");
+    fs.change(WriteInode{.inode = fs.name("/top/a/f"), .bytes = {{.length = 10}}});
+    CHECK(put_shares("/top/b/f"));
+    CHECK_EQ(fs.compact(), 0);
+    fs.must(Remove{"/top/b/f"});
+    fs.clean_up();
+    CHECK_EQ(fs.compact(), 1);
+    CHECK_FALSE(put_shares("/top/b/f"));
+  });
+}
+
 TEST_CASE("hard links bring no bytes past a quota") {
   in_each_cluster([](AdmittingCluster& fs) {
     fs.put("/top/f", "large", 5);

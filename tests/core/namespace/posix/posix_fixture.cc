@@ -124,13 +124,14 @@ void PosixFixture::keep_versions() {
 KeyReference PosixFixture::new_key() { return {1, fmt::format("{:040}", ++keys_)}; }
 
 void PosixFixture::fill(const UploadStarted& upload, const std::string& stored,
-                        uint64_t bytes_per_block) {
+                        uint64_t bytes_per_block, std::optional<Sha256Digest> digest) {
   for (uint64_t offset = 0; offset < stored.size(); offset += bytes_per_block) {
     std::string bytes = stored.substr(offset, bytes_per_block);
     const AllocateBlocks allocate{upload.file, upload.epoch, offset, {bytes.size()}};
     const PlacedBlock block = std::get<BlocksAllocated>(must(allocate)).blocks.at(0);
-    must(CommitBlocks{
-        upload.file, upload.epoch, {ClusterFixture::committed(block, block.shards.size())}});
+    CommittedBlock committed = ClusterFixture::committed(block, block.shards.size());
+    committed.digest = digest;
+    must(CommitBlocks{upload.file, upload.epoch, {committed}});
     blocks_[block.block] = std::move(bytes);
   }
 }

@@ -45,6 +45,8 @@ class PosixFixture : public GroupsFixture {
   InodeChanged write(const InodeName& file, uint64_t offset, const std::string& bytes);
   // A native put, in blocks of that size.
   void put(const std::string& path, const std::string& bytes, uint64_t block_bytes);
+  void fill(const UploadStarted& upload, const std::string& stored, uint64_t bytes_per_block,
+            std::optional<Sha256Digest> digest = {});
   // `contents` as in LocateQuery.
   std::string bytes_of_file(FileHandle file, uint64_t contents = 0);
 
@@ -66,7 +68,6 @@ class PosixFixture : public GroupsFixture {
 
  private:
   KeyReference new_key();
-  void fill(const UploadStarted& upload, const std::string& stored, uint64_t bytes_per_block);
   PackedPayload pack(const std::string& stored);
   void close_pack();
   Reply lead_at(BlockId block, const Operation& operation);
