@@ -32,6 +32,8 @@ class Interfaces:
     def __init__(self, cleanup, *options):
         self.cluster = MountedCluster()
         cleanup(self.cluster.close)
+        # A block on a suspect server is not deduplicated, and the machine may be busy.
+        self.cluster.environment |= {"DOGFS_SUSPECT_AFTER": "1m", "DOGFS_DEAD_AFTER": "2m"}
         self.cluster.up("--secure", "--gateway", *options)
         self.top = self.cluster.mount("--shared").directory
         self.python = dogfs.Client(self.cluster.directory)

@@ -1,15 +1,15 @@
 """Crosses each writer with each setting of a directory and each later operation, on a real cluster.
 
-    python3 tests/rules/table_test.py PROGRAM [-v] [-k SETTING]
+    python3 tests/rules/table_test.py PROGRAM [--quick] [-v] [-k SETTING]
 
 A step must keep the setting's promise, or be refused as tools/manual/rules.md says. A new writer or
 operation is a function in steps.py, and a new setting is a class in settings.py. The test needs
 root, /dev/fuse, and libdogfs beside the program. DOGFS_TEST_GROUPS=4 runs it with four metadata groups.
+--quick takes every fourth cell, so that any two of writer, setting and operation still meet.
 """
 
 import concurrent.futures
 import errno
-import itertools
 import os
 import sys
 import unittest
@@ -18,6 +18,8 @@ import refusals
 import steps
 from interfaces import Interfaces, Refused, why_no_mounts
 from settings import SETTINGS
+
+STRIDE = 4 if "--quick" in sys.argv else 1
 
 
 class Cell:
@@ -121,7 +123,9 @@ class Table(unittest.TestCase):
         self.assertEqual(via.mounted("/tree").stat().st_mode, 0o40700)
 
     def cross(self, setting):
-        cells = [Cell(setting, *pair) for pair in itertools.product(steps.WRITERS, steps.LATER)]
+        cells = [Cell(setting, writer, later)
+                 for row, writer in enumerate(steps.WRITERS, SETTINGS.index(type(setting)))
+                 for later in steps.LATER[row % STRIDE::STRIDE]]
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             faults = [fault for fault in pool.map(Cell.fault, cells) if fault]
         print(f"{len(cells)} cells, {sum(cell.was_refused for cell in cells)} with a documented "
@@ -134,4 +138,4 @@ for kind in SETTINGS:
     setattr(Table, f"test_{kind.__name__}", lambda self, kind=kind: self.cross(kind(self.via)))
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(argv=[word for word in sys.argv if word != "--quick"])

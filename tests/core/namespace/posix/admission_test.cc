@@ -228,7 +228,8 @@ TEST_CASE("a pause finishes a version of appends, and their writer goes on in a 
     fs.retain();
     const auto log =
         std::get<AppendOpened>(fs.must(OpenAppend{.path = "/top/log", .create = true}));
-    fs.must(BeginSeal{.file = log.file, .block = log.block.block});
+    REQUIRE(fs.lead(fs.owner_of(slot_of(log.file.file)),
+                    BeginSeal{.file = log.file, .block = log.block.block}));
     const std::string id = fs.version("log").version;
     for (const bool is_finished : {false, true}) {
       fs.wall.nanoseconds += kAppendPauseSeconds / 2 * 1'000'000'000;

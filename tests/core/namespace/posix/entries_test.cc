@@ -70,7 +70,9 @@ TEST_CASE("hard links stay in one bucket, under one key, and outside versioning"
   CHECK_EQ(verdict_of(fs.ask(LinkEntry{.path = "/top/h", .linked = file})), refused);
   CHECK_EQ(verdict_of(fs.ask(WriteInode{.inode = file, .bytes = ContentChange{1}})), refused);
   fs.put("/top/f", "new", 3);
-  CHECK_EQ(chmod_of(fs, file), refused);
+  // The version has become a file of its own, and the other name has the old file.
+  CHECK_EQ(fs.inspect({.inode = file}).moved_name, "g");
+  CHECK_EQ(fs.status("/top/g").links, 1);
   fs.check_all();
 }
 

@@ -82,8 +82,8 @@ TEST_CASE("a guard that has ended refuses changes of other files, in every group
   std::vector<Operation> changes;
   bool crosses_groups = false;
   for (int i = 0; i < 8; ++i) {
-    const std::string path = fmt::format("/top/{}/journal", i);
-    fs.must(MakeDirectory{.path = fmt::format("/top/{}", i)});
+    const std::string path = fmt::format("/top-{}/journal", i);
+    fs.must(MakeDirectory{.path = fmt::format("/top-{}", i)});
     fs.change(CreateEntry{.path = path, .guards = guards});
     const InodeName journal = fs.name(path);
     crosses_groups |=
