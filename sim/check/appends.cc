@@ -132,6 +132,10 @@ void check_appends(const AppendHistory& history, const std::vector<AppendedRead>
   for (const std::string& path : paths)
     violations.add(dated(Oracle::kDurability, path, lost_at),
                    "{} was appended to and cannot be read", path);
+  check_append_reads(history, violations);
+}
+
+void check_append_reads(const AppendHistory& history, Violations& violations) {
   for (size_t i = 0; i < history.reads.size(); ++i) {
     const AppendedRead& read = history.reads[i];
     const Found found = look_through(read, violations);

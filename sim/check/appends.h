@@ -65,5 +65,7 @@ struct AppendHistory {
 // `last`: reads of the healed cluster; every path that was appended to must have one among them.
 void check_appends(const AppendHistory& history, const std::vector<AppendedRead>& last,
                    Violations& violations, const LostAt& lost_at = {});
+// The part of check_appends() that needs no last reads.
+void check_append_reads(const AppendHistory& history, Violations& violations);
 
 }  // namespace dogfs::sim

@@ -128,12 +128,8 @@ class Shrinker {
 }  // namespace
 
 uint64_t operations_of(const RunResult& result) {
-  uint64_t operations = 0;
-  for (const char* figure : {"operations.done", "operations.refused", "operations.unknown",
-                             "objects", "appends", "append_reads", "open_reads"})
-    if (const auto found = result.tally.find(figure); found != result.tally.end())
-      operations += found->second;
-  return operations;
+  const auto found = result.tally.find("client_operations");
+  return found == result.tally.end() ? 0 : found->second;
 }
 
 Finding shrink(Finding failing, Judge& judge, const std::function<void(const Finding&)>& shrunk) {

@@ -24,7 +24,7 @@ struct Finding {
   Violation violation;  // the one of the result that matters
 };
 
-// Of all clients, the checkers included.
+// Of all kinds of clients, without the checkers.
 uint64_t operations_of(const RunResult& result);
 
 class Judge {

@@ -78,7 +78,7 @@ class Run {
     injector_.count(result.tally);
     count_hold_ups(cluster_, result.tally);
     workloads_.count(result.tally);
-    result.operations = result.tally["operations.done"];
+    result.operations = result.tally["client_operations.done"];
     if (!faults_.any_fault_came()) judge_alarms();
     judge_service(result);
     check_situation(scenario_.expect.situation, result.tally, violations_);

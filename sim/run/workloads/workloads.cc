@@ -104,6 +104,10 @@ void Workloads::count(Tally& tally) const {
   for (const WorkloadKind& kind : workload_kinds())
     for (const std::string_view figure : kind.figures) tally.emplace(figure, 0);
   for (const Entry& entry : entries_) entry.run->count(tally);
+  const std::vector<Sample> all = samples();
+  tally["client_operations"] = all.size();
+  tally["client_operations.done"] =
+      static_cast<uint64_t>(std::ranges::count(all, Sample::End::kDone, &Sample::end));
 }
 
 std::vector<Sample> Workloads::samples() const {

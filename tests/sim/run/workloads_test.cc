@@ -42,6 +42,7 @@ void check_outage_is_seen_by(const std::string& member) {
     broken.insert(violation.expectation.empty() ? violation.text : violation.expectation);
   CHECK_EQ(fmt::format("{}", fmt::join(broken, ", ")), "service[0].pause_max, write_gap_max");
   CHECK_GE(shown, 20);
+  CHECK_GE(result.operations, 20);
   // A limit can name each kind of operation.
   for (const auto& [kind, values] : result.service.rows.front().kinds)
     CHECK((kind == ServiceTable::kAllKinds || scenario_schema().contains('"' + kind + '"')));
@@ -49,6 +50,23 @@ void check_outage_is_seen_by(const std::string& member) {
 
 TEST_CASE("limits, the table and the page cover the clients of every workload") {
   for_each_load([](const char* member, auto) { check_outage_is_seen_by(member); });
+}
+
+TEST_CASE("a scenario that expects a loss passes with the clients of every workload") {
+  std::string loads;
+  for_each_load([&](const char* member, auto) {
+    loads += fmt::format(R"(, "{}": {{"clients": 1}})", member);
+  });
+  const auto scenario = parse_scenario(
+      R"({"name": "loss", "cluster": {"metadata": 1, "chunk": 3, "policy": "rs-2-1"},
+          "faults": [{"at": "4s", "disk": {"node": "chunk:all", "fault": "lost"}}], "until": "5s",
+          "expect": {"durable": false})" +
+          loads + "}",
+      "loss.json");
+  REQUIRE(scenario.has_value());
+  const RunResult result = run_scenario(*scenario, 1, {});
+  for (const Violation& violation : result.violations) FAIL_CHECK(describe(violation));
+  CHECK_GT(result.tally.at("object_buckets"), 0);
 }
 
 TEST_CASE("the floors of all workloads are demanded, each once") {

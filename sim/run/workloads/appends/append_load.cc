@@ -67,10 +67,17 @@ void AppendLoad::start() {
   for (const std::string& host : hosts_) machines_.boot(host);
 }
 
-void AppendLoad::verify() { machines_.boot(kAppendChecker); }
+// The checker would wait for ever for a file that is lost.
+void AppendLoad::verify() {
+  verified_ = !run_.scenario.expect.durable;
+  if (!verified_) machines_.boot(kAppendChecker);
+}
 
 void AppendLoad::judge(const RunEvidence&) {
-  if (!run_.scenario.expect.durable || !verified_) return;
+  if (!run_.scenario.expect.durable || !verified_) {
+    if (run_.scenario.expect.linearizable) check_append_reads(history_, run_.violations);
+    return;
+  }
   check_appends(history_, last_reads_, run_.violations, [this](const std::string& file) {
     return run_.simulation != nullptr ? run_.simulation->lookout.lost_at({}, file) : std::nullopt;
   });

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/env/nursery.h"
+#include "core/namespace/api/cluster_version.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/gateway/gateway.h"
 #include "sim/check/s3/bucket_oracle.h"
@@ -224,7 +225,8 @@ Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
   ObjectClient objects(machines_, env, client, machines_.gateway_address(gateways_.front()), 0);
   while (overdue && machines_.now() < std::max(lifecycles_used_, faults_until_) + kExpiredWithin)
     co_await env.sleep(kLoadPause);
-  for (const auto& bucket : buckets_) co_await objects.audit(*bucket, overdue);
+  if (run_.scenario.expect.durable)
+    for (const auto& bucket : buckets_) co_await objects.audit(*bucket, overdue);
   while (sign_ons_ && !sign_ons_->ended()) co_await env.sleep(kLoadPause);
   verified_ = true;
 }
@@ -259,7 +261,7 @@ Task<> ObjectLoad::upgrade(Env& env) {
 }
 
 void ObjectLoad::judge(const RunEvidence&) {
-  if (!run_.scenario.expect.durable) return;
+  if (!run_.scenario.expect.durable && !run_.scenario.expect.linearizable) return;
   Violations& violations = run_.violations;
   if (sign_ons_) sign_ons_->judge(violations);
   for (const auto& bucket : buckets_) {

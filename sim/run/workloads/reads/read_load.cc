@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "core/env/nursery.h"
+#include "core/namespace/api/cluster_version.h"
 #include "nodes/client/group_admin.h"
 #include "sim/check/groups/merged_log.h"
 #include "sim/check/reads/pins.h"
@@ -104,7 +105,7 @@ Task<> ReadLoad::run_reader(Env& env, nodes::Client& client, uint32_t number) {
     for (; !verifying_; co_await env.sleep(load_.think))
       if (machines_.now() < Instant(load_.until)) co_await reader.step();
     reader.report_as({});
-    if (record_.durable) co_await reader.read_undisturbed();
+    if (run_.scenario.expect.durable) co_await reader.read_undisturbed();
   }
   co_await env.sleep(kReadLoadPause);  // holds are released
   verified_[number] = true;
