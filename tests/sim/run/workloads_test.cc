@@ -9,6 +9,7 @@
 #include "sim/record/recording.h"
 #include "sim/run/runner/floors.h"
 #include "sim/run/runner/run.h"
+#include "sim/run/runner/swarm/swarm.h"
 #include "sim/run/scenario/format/scenario_json.h"
 
 #include "tests/doctest.h"
@@ -67,6 +68,15 @@ TEST_CASE("a scenario that expects a loss passes with the clients of every workl
   const RunResult result = run_scenario(*scenario, 1, {});
   for (const Violation& violation : result.violations) FAIL_CHECK(describe(violation));
   CHECK_GT(result.tally.at("object_buckets"), 0);
+}
+
+TEST_CASE("within 200 seeds one relay is killed and another loses power") {
+  std::set<FaultKind> deaths;
+  for (uint64_t seed = 1; seed <= 200; ++seed)
+    for (const Fault& fault : draw_scenario(seed).faults)
+      if (fault.victim == "metadata:relay") deaths.insert(fault.kind);
+  CHECK(deaths.contains(FaultKind::kKill));
+  CHECK(deaths.contains(FaultKind::kPowerLoss));
 }
 
 TEST_CASE("the floors of all workloads are demanded, each once") {

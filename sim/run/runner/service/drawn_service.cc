@@ -82,7 +82,7 @@ void draw_partial_faults(Random random, Scenario& scenario) {
 
 // Where callers reach the leader only through a relay, that relay dies before or while service is
 // judged. The leader and another relay are left, and they are a majority.
-void draw_death_of_relay(Random random, Scenario& scenario) {
+void draw_death_of_relay(Random random, FaultKind death, Scenario& scenario) {
   const auto needs_relay = [](const Fault& fault) {
     return fault.kind == FaultKind::kPartition && fault.victim == "metadata:leader" &&
            fault.peer != "metadata:follower";
@@ -90,7 +90,7 @@ void draw_death_of_relay(Random random, Scenario& scenario) {
   if (std::ranges::none_of(scenario.faults, needs_relay)) return;
   scenario.faults.push_back({.at = scenario.faults.back().at + kServiceSettlesWithin +
                                    std::chrono::milliseconds(random.below(4000)) - 2s,
-                             .kind = random.chance(1, 2) ? FaultKind::kKill : FaultKind::kPowerLoss,
+                             .kind = death,
                              .victim = "metadata:relay",
                              .exempt = true});
 }
@@ -148,7 +148,9 @@ Scenario draw_service_scenario(uint64_t seed) {
   limit.each_client = true;
   limit.rate_percent_min = kServedPercentMin;
   scenario.faults_until = *limit.fault_at + kServiceSettlesWithin + kServiceJudgedFor;
-  draw_death_of_relay(random.fork("relay"), scenario);
+  // Every eighth seed comes here. A killed relay refuses connections; one without power is mute.
+  const FaultKind death = seed / 8 % 2 == 1 ? FaultKind::kKill : FaultKind::kPowerLoss;
+  draw_death_of_relay(random.fork("relay"), death, scenario);
   for (Fault& fault : scenario.faults) fault.duration = scenario.faults_until - fault.at;
   scenario.until = scenario.faults_until + 2s;
   draw_steady_clients(random.fork("clients"), scenario);
