@@ -89,6 +89,16 @@ TEST_CASE("a command refuses or names an argument that has no effect") {
   habits.says({"append", "/dev/null", "/a", "--policy", "rep-3"}, 0, "keeps its storage policy");
 }
 
+TEST_CASE("the trash lists a file that was just appended to with all its bytes") {
+  const Habits habits;
+  const std::string record = habits.local("out") + "/record";
+  habits.says({"get", "/a", record}, 0);
+  habits.says({"trash", "1d"}, 0);
+  habits.says({"append", record, "/log"}, 0);
+  habits.says({"rm", "/log"}, 0);
+  CHECK_EQ(habits.cluster.dogfs({"trash", "list", "--json"}).lines().at(0).value("bytes", 0), 5);
+}
+
 TEST_CASE("a path that is meant for the other side is refused") {
   const Habits habits;
   habits.says({"cp", "dogfs:/tree/a", "."}, 2, "dogfs put or dogfs get");

@@ -64,6 +64,8 @@ void list_removed(Output& output, const std::vector<ListEntry>& entries) {
 Task<Result<void>> show_trash(Context context, TrashRequest) {
   CO_TRY(status, co_await context.client.cluster_status());
   CO_TRY(entries, co_await procedures::removed_entries(context.client));
+  DirectoryReader trash(context.client, std::string(kTrashPath));
+  co_await trash.measure(entries);
   list_removed(context.output, entries);
   const uint64_t kept = status.settings.trash_seconds;
   context.output.line(

@@ -52,10 +52,10 @@ class DirectoryReader {
   // Empty at the end. Errors of Client::list.
   Task<Result<std::vector<metadata::ListEntry>>> next();
   bool at_end() const { return pages_.at_end(); }
-
- private:
+  // Corrects those lengths in entries of this directory that were listed in another way.
   Task<> measure(std::vector<metadata::ListEntry>& entries);
 
+ private:
   nodes::Client& client_;
   const std::string path_;
   nodes::DirectoryPages pages_;
