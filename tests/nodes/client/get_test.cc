@@ -1,4 +1,6 @@
 #include "core/env/nursery.h"
+#include "core/rpc/overload.h"
+#include "core/rpc/server.h"
 #include "nodes/client/client.h"
 #include "nodes/transport/server_health.h"
 #include "sim/world/disk_content.h"
@@ -39,6 +41,43 @@ void store(LocalCluster& cluster, const std::string& path, const std::string& by
   Outcome outcome;
   REQUIRE(cluster.run([&](Env&, Client& client) { return put(client, path, bytes, outcome); }));
   REQUIRE_EQ(outcome.code, "ok");
+}
+
+Task<> shed_all_requests(Env& env, Address address, rpc::Identity identity) {
+  using enum rpc::Method;
+  rpc::Server server(env, std::move(identity));
+  for (const rpc::Method method : {kShardBegin, kShardWrite, kShardFinish, kShardRead})
+    server.handle_directly(method, [](const rpc::Call&, rpc::Responder respond) {
+      respond(fail(rpc::overload_refusal()));
+    });
+  co_await server.serve(std::move(*env.network().listen(address)));
+}
+
+void check_shed(const auto& result) {
+  REQUIRE_FALSE(result.has_value());
+  CHECK_MESSAGE(rpc::is_overload(result.error()), result.error().message);
+}
+
+TEST_CASE("a get or put that fails at overloaded chunk servers has that reason") {
+  for (const bool puts : {false, true}) {
+    CAPTURE(puts);
+    LocalCluster cluster({.chunks = 1, .policy = "rep-1"});
+    store(cluster, "/f", "bytes");
+    const placement::Node node = cluster.metadata.machine.cluster_map().nodes().rbegin()->second;
+    cluster.chunk(1).crash();
+    cluster.chunk(1).set_main([node](Env& env) {
+      return shed_all_requests(env, {"chunk-1", 7100}, {ClusterId(77), node.id, node.store, {}});
+    });
+    cluster.chunk(1).boot();
+    REQUIRE(cluster.run([&](Env&, Client& client) -> Task<> {
+      MemorySource source("other bytes");
+      MemorySink sink;
+      if (puts)
+        check_shed(co_await client.put("/g", source, {.write_memory = 1}));
+      else
+        check_shed(co_await client.get("/f", sink, {}));
+    }));
+  }
 }
 
 TEST_CASE("a get waits for its servers as long as it may, however often they refuse") {
