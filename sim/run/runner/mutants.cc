@@ -211,7 +211,11 @@ std::vector<Mutant> safekeeping_mutants() {
   return {
       {"M475", "a pinned file is dropped like any other", {Oracle::kDurability}, "pinned_reads"},
       {"M476", "the pin of an open file is never renewed", {Oracle::kExpiry}, "long_pins"},
-      {"M3100", "a leader goes on with the knowledge of its last term", {Oracle::kExpiry}, ""},
+      {"M3100",
+       "a leader goes on with the knowledge of its last term",
+       {Oracle::kExpiry},
+       "",
+       true},
       {"M477",
        "only repairs and moves spread a block over zones",
        {Oracle::kSpread},
