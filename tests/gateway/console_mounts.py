@@ -2,6 +2,7 @@
 
 import fcntl
 import os
+import subprocess
 import unittest
 
 from console_browser import PHONE, ConsoleCase
@@ -17,7 +18,7 @@ class Mounts(ConsoleCase):
         point = self.local / "dogs"
         point.mkdir()
         self.gateway.run("mount", str(point), "--log", str(self.local / "log"))
-        self.addCleanup(self.gateway.run, "unmount", "--force", str(point))
+        self.addCleanup(subprocess.run, [self.program, "unmount", "--force", point], check=True)
         self.store("/jobs/<b>nightly.lock")
         holder = self.enterContext(open(point / "jobs/<b>nightly.lock"))
         fcntl.flock(holder, fcntl.LOCK_EX)
