@@ -56,13 +56,17 @@ Task<Attempt<metadata::AttributeChange>> FileSystem::attributes_of(InodePointer 
   co_return out;
 }
 
-// Only a change that the cluster will not refuse can wait for the bytes of the file. A mode that
-// takes rights away must hold at once, and after a crash.
+// Only a change that the cluster will not refuse can wait for the bytes of the file. A change that
+// takes rights away must hold at once, and after a crash. Root loses none with a file's ownership.
 bool FileSystem::may_defer(uint32_t user, const Inode& inode,
                            const metadata::AttributeChange& change) const {
   if (!inode.open || inode.open->writing_handles == 0 || fence_.stops(user)) return false;
   if (!parts_.records.can_mark(inode.file.file)) return false;
-  if (change.mode && (stat_of(inode).mode & ~uint32_t{*change.mode}) != 0) return false;
+  const Stat shown = stat_of(inode);
+  const metadata::InodeStatus status = WriteBack::shown_status(inode);
+  if (change.mode && (shown.mode & ~uint32_t{*change.mode}) != 0) return false;
+  if (change.owner && change.owner != status.owner && shown.uid != 0) return false;
+  if (change.group && change.group != status.group && shown.gid != 0) return false;
   return !parts_.is_users() ||
          (inode.status->owner == parts_.user->user && !change.owner && !change.group);
 }

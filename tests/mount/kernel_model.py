@@ -158,6 +158,16 @@ class KernelModel(MountCase):
         eventually(lambda: mount.process() not in (0, worker), "another worker")
         self.assertEqual(abridge(file.read()), "f*100000")
 
+    def test_a_former_owner_loses_an_open_file_at_once(self):
+        (self.a / "f").touch()
+        os.chown(self.a / "f", 5001, 5001)
+        with open(self.a / "f", "ab"):
+            for owners in ((5002, 5001), (5002, 5002)):
+                os.chown(self.a / "f", *owners)
+                with open(self.b / "f", "rb") as file:
+                    seen = os.fstat(file.fileno())
+                self.assertEqual((seen.st_uid, seen.st_gid), owners)
+
     def test_followers_get_exactly_the_appended_bytes(self):
         lines = [b"%d %s\n" % (number, b"." * (number % 70)) for number in range(600)]
         whole = b"".join(lines)

@@ -43,13 +43,15 @@ done
 """
 # Prepares, and makes one call when it is told to.
 WAITER = """
-import fcntl, os, signal, sys
+import fcntl, os, resource, signal, sys
+resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 signal.signal(signal.SIGUSR1, lambda *_: None)
 path = sys.argv[1]
 file = os.open(path + "/file", os.O_RDWR)
 print(flush=True); input(); print(flush=True)
 exec(sys.argv[2])
 """
+FATAL_SIGNALS = signal.SIGKILL, signal.SIGKILL, signal.SIGTERM, signal.SIGABRT
 CALLS = ("os.stat(path + '/missing')", "os.mkdir(path + '/new')", "os.listdir(path)",
          "os.read(file, 10)", "os.ftruncate(file, 1)", "fcntl.flock(file, fcntl.LOCK_EX)",
          "os.open(f'/proc/self/fd/{file}', os.O_RDONLY)",
@@ -112,9 +114,9 @@ class Waiting(MountCase):
                 eventually(lambda status=sleeps_in: "running" not in status.read_text(), "a wait")
                 waiter.send_signal(signal.SIGUSR1)  # the kernel reports only the first signal
             time.sleep(1.5)
-            for waiter, _, call in waiters:
+            for number, (waiter, _, call) in enumerate(waiters):
                 self.assertTrue(waiter.poll() is None or "_exit" in call, call)
-                waiter.kill()
+                waiter.send_signal(FATAL_SIGNALS[number % len(FATAL_SIGNALS)])
             for waiter, _, _ in waiters:
                 waiter.wait(PATIENCE)
         eventually(lambda: sum(mount.metric(name) for mount in mounts

@@ -14,6 +14,12 @@ namespace {
 
 constexpr uint64_t bit_of_signal(int signal) { return uint64_t{1} << (signal - 1); }
 
+// Their default action does not end a process.
+constexpr uint64_t kHarmlessSignals = bit_of_signal(SIGCHLD) | bit_of_signal(SIGCONT) |
+                                      bit_of_signal(SIGURG) | bit_of_signal(SIGWINCH) |
+                                      bit_of_signal(SIGSTOP) | bit_of_signal(SIGTSTP) |
+                                      bit_of_signal(SIGTTIN) | bit_of_signal(SIGTTOU);
+
 bool proc_shows_own_namespace() {
   std::error_code ignored;
   return std::filesystem::read_symlink("/proc/self", ignored) == std::to_string(::getpid());
@@ -21,23 +27,25 @@ bool proc_shows_own_namespace() {
 
 }  // namespace
 
-// The kernel turns each fatal signal into SIGKILL for all threads. Reading "stat" instead of
-// "status" would wait for a thread in execve(2), which may wait for the mount to close a file.
+// A fatal signal stays pending as it is if it dumps core, or comes after a handled signal. Reading
+// "stat" instead of "status" would wait for a thread in execve(2), which may wait for the mount to
+// close a file.
 CallerState state_of_caller(uint32_t thread) {
   if (thread == 0 || !proc_shows_own_namespace()) return CallerState::kUnknown;
   std::ifstream status("/proc/" + std::to_string(thread) + "/status");
   if (!status) return CallerState::kUnknown;
   uint64_t pending = 0;
+  uint64_t harmless = kHarmlessSignals;
   bool has_memory = false;
   for (std::string line; std::getline(status, line);) {
+    const auto mask = [&line] { return std::strtoull(&line[line.find(':') + 1], nullptr, 16); };
     if (line.starts_with("VmSize:")) has_memory = true;
-    if (line.starts_with("SigPnd:") || line.starts_with("ShdPnd:"))
-      pending |= std::strtoull(&line[line.find(':') + 1], nullptr, 16);
+    if (line.starts_with("SigPnd:") || line.starts_with("ShdPnd:")) pending |= mask();
+    if (line.starts_with("SigBlk:") || line.starts_with("SigIgn:") || line.starts_with("SigCgt:"))
+      harmless |= mask();
   }
-  if ((pending & bit_of_signal(SIGKILL)) != 0) return CallerState::kKilled;
-  if (has_memory) return CallerState::kAlive;
-  const uint64_t ending = bit_of_signal(SIGHUP) | bit_of_signal(SIGINT) | bit_of_signal(SIGTERM);
-  return (pending & ending) != 0 ? CallerState::kKilled : CallerState::kExiting;
+  if ((pending & ~harmless) != 0) return CallerState::kKilled;
+  return has_memory ? CallerState::kAlive : CallerState::kExiting;
 }
 
 }  // namespace dogfs::tool
