@@ -199,6 +199,16 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   }
   TRY_VOID(to.prepare(tables, entry));
   BlockCopy::Copied copy = blocks.finish(to.home(), to.name());
+  // The original moves, because a mount may have it open and go on writing.
+  if (operation.move && tables.has_admission() && !version.is_directory() &&
+      !version.row.posix.is_linked()) {
+    const KeyPlace from = place_of(tables, source.place.bucket(), source.place.names);
+    NewVersion original = take_original(tables, entry, *History(tables, from).current(),
+                                        {copy.file, std::move(copy.row)});
+    copy = {original.file, std::move(original.row)};
+    copy.row.modified = entry.wall;
+    copy.row.posix.changed.reset();
+  }
   copy.row.attributes = std::move(attributes);
   raise_policy(tables, to.layout().policy, copy.row);
   Reply reply = to.link(tables, entry, copy.file, std::move(copy.row));

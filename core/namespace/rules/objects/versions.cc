@@ -227,9 +227,17 @@ NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std:
 }
 
 NewVersion take_original(Tables& tables, const EntryContext& entry, const KeyPlace& place) {
-  Version current = *History(tables, place).current();
+  const Version current = *History(tables, place).current();
+  return take_original(tables, entry, current,
+                       share_bytes(tables, current, current.directory, current.name));
+}
+
+NewVersion take_original(Tables& tables, const EntryContext& entry, Version current,
+                         NewVersion copy) {
   finish_version(tables, entry, current.directory, current.dentry.file(), current.row);
-  const NewVersion copy = share_bytes(tables, current, current.directory, current.name);
+  copy.row.modified = current.row.modified;
+  copy.row.attributes = current.row.attributes;
+  set_label(copy.row.attributes.labels, LabelKind::kHeader, kEtagLabel, current.etag());
   tables.erase_dentry(current.directory, current.name);
   tables.put(copy.file, copy.row);
   tables.put(current.directory, current.name, name_of_file(copy.file));

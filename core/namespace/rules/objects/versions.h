@@ -44,6 +44,9 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
 // Replaces the current version, which must have no open block, by a copy. Returns the original
 // without its name, version id and lock, for the caller to change or move.
 NewVersion take_original(Tables& tables, const EntryContext& entry, const KeyPlace& place);
+// Likewise, with a copy that already shares the blocks.
+NewVersion take_original(Tables& tables, const EntryContext& entry, Version current,
+                         NewVersion copy);
 // A new file in `home` with the bytes and the ETag of the source, whose row is not written yet.
 NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std::string_view name);
 // If the version is a directory, gives it a directory marker and returns that file's version.

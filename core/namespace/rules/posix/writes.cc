@@ -286,7 +286,11 @@ class FileWrite {
       taken += range.length;
     }
     std::vector<FileRange> crowded = tree.store(operation_.key);
-    raise_policy(tables_, layout.policy, row_);
+    // The new blocks are asked first, because the old blocks may belong to other groups.
+    if (std::ranges::none_of(payload_->stretches(), [&](const Stretch& added) {
+          return has_weakest_block(tables_, row_, added.extents);
+        }))
+      raise_policy(tables_, layout.policy, row_);
     store_row();
     tree.settle(merges_ ? Waste::kMoved : Waste::kRemoved);
     return crowded;

@@ -64,6 +64,11 @@ Result<> admit_links_of_tree(const Tables& tables, const Rename& operation, cons
               shown(operation.from));
 }
 
+placement::Policy stored_policy(const Tables& tables, const Extent& extent) {
+  const BlockRow block = *tables.block(extent.block);
+  return block.has_log() ? block.append->target : block.policy;
+}
+
 }  // namespace
 
 LayoutInForce layout_in(const Tables& tables, InodeId directory) {
@@ -123,8 +128,7 @@ placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
                                  std::span<const Extent> extents) {
   if (!tables.has_admission()) return policy;
   for (const Extent& extent : extents) {
-    const BlockRow block = *tables.block(extent.block);
-    const placement::Policy stored = block.has_log() ? block.append->target : block.policy;
+    const placement::Policy stored = stored_policy(tables, extent);
     if (stored.is_weaker_than(policy)) policy = stored;
   }
   return policy;
@@ -147,10 +151,21 @@ Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const F
               shown(path), stored.text(), layout.policy.text());
 }
 
+bool has_weakest_block(const Tables& tables, const FileRow& row, std::span<const Extent> extents) {
+  return tables.has_admission() && std::ranges::any_of(extents, [&](const Extent& extent) {
+           return !row.policy.is_weaker_than(stored_policy(tables, extent));
+         });
+}
+
 void raise_policy(const Tables& tables, placement::Policy demanded, FileRow& row) {
-  if (tables.has_admission() && row.policy.is_weaker_than(demanded) && row.spans().empty() &&
-      row.extents.size() <= limits::kBlocksPerLocation)
-    row.policy = weakest_policy(tables, demanded, row.extents);
+  if (!tables.has_admission() || !row.spans().empty() ||
+      row.extents.size() > limits::kBlocksPerLocation ||
+      has_weakest_block(tables, row, row.extents))
+    return;
+  if (!row.extents.empty())
+    row.policy = weakest_policy(tables, stored_policy(tables, row.extents.front()), row.extents);
+  else if (row.policy.is_weaker_than(demanded))
+    row.policy = demanded;
 }
 
 bool admits_link(const Tables& tables, std::string_view one_path, const Resolved& one,

@@ -44,6 +44,8 @@ placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
 Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const FileRow& source,
                       std::span<const Extent> extents, std::string_view path);
 
+// Whether any of these blocks is as weak as the row says.
+bool has_weakest_block(const Tables& tables, const FileRow& row, std::span<const Extent> extents);
 // Keeps the row's storage policy that of its weakest block, once the weak blocks have gone.
 void raise_policy(const Tables& tables, placement::Policy demanded, FileRow& row);
 

@@ -94,6 +94,34 @@ TEST_CASE("a moved or linked file shows its weak blocks until they are overwritt
   });
 }
 
+TEST_CASE("a file shows blocks that are stronger than its directory") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.set_policy("/top/a", "rep-1");
+    fs.put("/top/b/strong", "strong", 2);
+    const ContentChange range{.ranges = {{0, 4}},
+                              .copied = CopiedPayload{fs.name("/top/b/strong")}};
+    fs.change(WriteInode{.inode = fs.create("/top/a/f"), .bytes = range});
+    CHECK_EQ(fs.stat("/top/a/f").policy.text(), "rs-4-2");
+  });
+}
+
+TEST_CASE("a moved object stays the file that a mount has open") {
+  in_each_cluster([](AdmittingCluster& fs) {
+    fs.put("/top/a/f", "open", 2);
+    const FileHandle file = fs.name("/top/a/f").file;
+    const auto move = [&](const std::string& from, const std::string& to) {
+      fs.must(CopyObject{
+          .from = AdmittingCluster::key(from), .to = {AdmittingCluster::key(to)}, .move = true});
+      CHECK(fs.name("/top/" + to).file == file);
+    };
+    move("a/f", "b/f");
+    fs.retain();
+    const ObjectVersion kept = fs.version("b/f");
+    move("b/f", "a/g");
+    CHECK(fs.version("b/f", "null").modified == kept.modified);
+  });
+}
+
 TEST_CASE("a write into a deduplicated block leaves it to other files, until it is compacted") {
   in_each_cluster([](AdmittingCluster& fs) {
     fs.must(SetLayout{.path = "/top", .layout = {.content_mode = ContentMode::kDedup}});
