@@ -49,6 +49,9 @@ class MergedLog {
   const std::vector<CommittedCommand>& commands() const { return commands_; }
   // The rows of all groups as one state. Its tables last until the next entry is applied.
   const metadata::StateMachine& state() const;
+  // The rows of each group, which cost no join.
+  std::vector<const metadata::Tables*> tables() const;
+  LogIndex applied() const { return applied_; }
   // kCorrupt if the groups disagree, or if a group miscounts the results of its sessions.
   Result<> check_groups() const;
 
@@ -74,7 +77,6 @@ class MergedLog {
   bool take_next();
   void take_command(GroupId group, CommittedCommand committed);
   bool add_group(GroupId parent, const metadata::Snapshot& split);
-  std::vector<const metadata::Tables*> tables() const;
 
   const std::vector<FirstCommit>& order_;
   const LedgerOf ledger_of_;

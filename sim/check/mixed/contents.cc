@@ -66,10 +66,16 @@ struct SharedFiles {
     return true;
   }
 
-  // As in POSIX, a rename between two names of one file does nothing.
+  // As in POSIX, a rename between two names of one file does nothing. A gateway moves a hard
+  // link within or between buckets as a copy.
   bool rename(const Step& step) {
     if (!names.contains(step.source)) return false;
-    const size_t file = names.at(step.source);
+    size_t file = names.at(step.source);
+    if (step.via == Via::kRest && is_in_bucket(step.source) && is_in_bucket(step.path) &&
+        std::ranges::count_if(names, [&](const auto& name) { return name.second == file; }) > 1) {
+      files[step.number] = files.at(file);
+      file = step.number;
+    }
     if (names.contains(step.path) && names.at(step.path) == file) return true;
     names.erase(step.source);
     names[step.path] = file;

@@ -1,10 +1,12 @@
 #include "sim/check/mixed/inventory.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
+#include "core/namespace/partition/join.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/tables.h"
 
@@ -19,17 +21,48 @@ const Item* first_item(const std::vector<Item>& items, Condition condition) {
   return found == items.end() ? nullptr : &*found;
 }
 
-std::vector<Tables::Entry> entries_in(const Tables& tables, InodeId directory) {
-  std::vector<Tables::Entry> entries;
-  for (auto entry = tables.first_entry(directory, ""); entry;
-       entry = tables.first_entry(directory, entry->name + '\0'))
-    entries.push_back(*entry);
-  return entries;
-}
+// Reads each row from the group that owns it. Joining the groups for each step would be too slow.
+class OwnedRows {
+ public:
+  explicit OwnedRows(const GroupTables& groups) {
+    for (const Tables* group : groups)
+      groups_.emplace_back(group->group().slots,
+                           group->locks().empty()
+                               ? &group->rows()
+                               : &settled_.emplace_back(settled_rows(*group, groups)));
+  }
 
-void add_storage(const Tables& tables, const metadata::FileRow& row, Item& item) {
+  template <class Row>
+  std::optional<Row> read(const std::string& key) const {
+    for (const auto& [slots, rows] : groups_)
+      if (is_owned(*rows, slots, *metadata::key::parse(key)))
+        if (const auto value = rows->find(key)) return *metadata::decode<Row>(*value);
+    return std::nullopt;
+  }
+  std::optional<metadata::FileRow> file(metadata::FileHandle handle) const {
+    return read<metadata::FileRow>(metadata::key::file(handle));
+  }
+
+  std::vector<Tables::Entry> entries_in(InodeId directory) const {
+    const std::string prefix = metadata::key::dentry(directory, "");
+    std::vector<Tables::Entry> entries;
+    for (const auto& [slots, rows] : groups_)
+      for (auto at = rows->seek(prefix); at.valid() && at.key().starts_with(prefix); at.next())
+        if (const auto key = *metadata::key::parse(at.key()); is_owned(*rows, slots, key))
+          entries.push_back(
+              {std::string(key.tail), *metadata::decode_dentry(at.value(), directory)});
+    std::ranges::sort(entries, {}, &Tables::Entry::name);
+    return entries;
+  }
+
+ private:
+  std::deque<metadata::BTree> settled_;
+  std::vector<std::pair<metadata::SlotRange, const metadata::BTreeView*>> groups_;
+};
+
+void add_storage(const OwnedRows& rows, const metadata::FileRow& row, Item& item) {
   for (const metadata::Extent& extent : row.extents) {
-    const auto block = tables.block(extent.block);
+    const auto block = rows.read<metadata::BlockRow>(metadata::key::block(extent.block));
     item.losses = std::min(item.losses, block ? block->policy.parity_shards() : 0);
     if (block && block->append)
       item.losses = std::min(item.losses, block->append->target.parity_shards());
@@ -38,17 +71,17 @@ void add_storage(const Tables& tables, const metadata::FileRow& row, Item& item)
   for (const metadata::Piece& piece : row.pieces) {
     if (piece.has_bytes() && !piece.sealed) item.plain_bytes += piece.length;
     if (piece.kind != metadata::PieceKind::kSpan) continue;
-    if (const auto span = tables.file(piece.span)) add_storage(tables, *span, item);
+    if (const auto span = rows.file(piece.span)) add_storage(rows, *span, item);
   }
 }
 
 // A further name has the labels of its own version, and the bytes of the file that it leads to.
-void add_item(const Tables& tables, const Tables::Entry& entry, std::string path,
+void add_item(const OwnedRows& rows, const Tables::Entry& entry, std::string path,
               std::vector<Item>& items) {
-  const auto name = tables.file(entry.dentry.file());
+  const auto name = rows.file(entry.dentry.file());
   if (!name || has_label(name->attributes.labels, metadata::kMarkerLabel)) return;
   const metadata::FileHandle file = name->identity(entry.dentry.file());
-  const metadata::FileRow row = name->posix.link ? tables.file(file).value_or(*name) : *name;
+  const metadata::FileRow row = name->posix.link ? rows.file(file).value_or(*name) : *name;
   const metadata::Labels& labels = name->attributes.labels;
   Item item{.path = std::move(path),
             .version = find_label(labels, metadata::LabelKind::kXattr, metadata::kVersionLabel)
@@ -62,19 +95,19 @@ void add_item(const Tables& tables, const Tables::Entry& entry, std::string path
             .owner = row.attributes.owner,
             .mode = row.attributes.mode,
             .retained = has_label(labels, metadata::kRetentionLabel)};
-  add_storage(tables, row, item);
+  add_storage(rows, row, item);
   items.push_back(std::move(item));
 }
 
 // Reserved names hold multipart uploads and directory markers.
-void add_tree(const Tables& tables, InodeId directory, const std::string& path, Inventory& out) {
-  for (const Tables::Entry& entry : entries_in(tables, directory)) {
+void add_tree(const OwnedRows& rows, InodeId directory, const std::string& path, Inventory& out) {
+  for (const Tables::Entry& entry : rows.entries_in(directory)) {
     const std::string name(metadata::visible_name(entry.name));
     if (name.starts_with('%')) continue;
     if (entry.dentry.kind == metadata::EntryKind::kDirectory)
-      add_tree(tables, entry.dentry.id, path + '/' + name, out);
+      add_tree(rows, entry.dentry.id, path + '/' + name, out);
     else
-      add_item(tables, entry, path + '/' + name, out.items);
+      add_item(rows, entry, path + '/' + name, out.items);
   }
 }
 
@@ -104,19 +137,22 @@ uint64_t Inventory::bytes_below(std::string_view directory, bool linked) const {
   return bytes;
 }
 
-Inventory take_inventory(const Tables& tables, std::span<const std::string> buckets) {
+Inventory take_inventory(const GroupTables& groups, std::span<const std::string> buckets) {
+  const OwnedRows rows(groups);
   Inventory out;
-  for (const std::string& bucket : buckets)
-    if (const auto top = tables.dentry(metadata::kRootDirectory, bucket.substr(1)))
-      add_tree(tables, top->id, bucket, out);
-  const auto trash = tables.dentry(metadata::kRootDirectory, ".trash");
-  if (!trash) return out;
-  for (const Tables::Entry& entry : entries_in(tables, trash->id))
-    if (entry.dentry.removed &&
-        std::ranges::count(buckets, bucket_of(entry.dentry.removed->path)) > 0)
-      add_item(tables, entry, "/.trash/" + entry.name, out.trash);
+  for (const Tables::Entry& top : rows.entries_in(metadata::kRootDirectory)) {
+    const std::string path = '/' + top.name;
+    if (std::ranges::count(buckets, path) > 0) add_tree(rows, top.dentry.id, path, out);
+    if (path != "/.trash") continue;
+    for (const Tables::Entry& entry : rows.entries_in(top.dentry.id))
+      if (entry.dentry.removed &&
+          std::ranges::count(buckets, bucket_of(entry.dentry.removed->path)) > 0)
+        add_item(rows, entry, "/.trash/" + entry.name, out.trash);
+  }
   return out;
 }
+
+bool is_in_bucket(std::string_view path) { return !path.starts_with("/."); }
 
 bool is_below(std::string_view path, std::string_view directory) {
   return path.starts_with(directory) && path.substr(directory.size()).starts_with('/');

@@ -54,9 +54,12 @@ struct Inventory {
   bool operator==(const Inventory&) const = default;
 };
 
-// `buckets` are paths, such as "/photos".
-Inventory take_inventory(const metadata::Tables& tables, std::span<const std::string> buckets);
+using GroupTables = std::vector<const metadata::Tables*>;
 
+// `buckets` are paths, such as "/photos".
+Inventory take_inventory(const GroupTables& groups, std::span<const std::string> buckets);
+
+bool is_in_bucket(std::string_view path);
 bool is_below(std::string_view path, std::string_view directory);
 std::string directory_of(std::string_view path);
 std::string bucket_of(std::string_view path);

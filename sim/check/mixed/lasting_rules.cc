@@ -30,7 +30,10 @@ class LastingRules {
         check_fixed(item, later.inventory->version(item.path, item.version));
     for (const Item& item : later.inventory->items) {
       absent_at_.try_emplace({item.path, item.version}, earlier.when);
-      if (item.noncurrent) check_retention(item);
+      if (!item.noncurrent) continue;
+      check_retention(item);
+      demand("fixed_version", !item.linked, "the noncurrent version {} of {} is a hard link",
+             item.version, item.path);
     }
   }
 

@@ -44,6 +44,10 @@ class CensusTaker {
     follow();
     return shadow_.state();
   }
+  const MergedLog& log() {
+    follow();
+    return shadow_;
+  }
   // Where the shards of that state lie.
   Holdings holdings() { return take_holdings(state(), disks_); }
   // The trash clock of the group that is furthest behind; UINT64_MAX if entries are unknown.

@@ -74,10 +74,11 @@ void MixedLoad::add_clients(Machines::Part part, mixed::Via via) {
 void MixedLoad::start() { run_.machines.boot(kMixedOperator); }
 
 // The census stops at the first entry that no server has applied, whichever group it is of.
-const metadata::Tables* MixedLoad::committed_rows() const {
-  if (run_.simulation == nullptr) return nullptr;
-  const metadata::StateMachine& state = run_.simulation->census.state();
-  return state.applied().value == run_.simulation->watch.order().size() ? &state.tables() : nullptr;
+mixed::GroupTables MixedLoad::committed_rows() const {
+  if (run_.simulation == nullptr) return {};
+  const MergedLog& log = run_.simulation->census.log();
+  if (log.applied().value != run_.simulation->watch.order().size()) return {};
+  return log.tables();
 }
 
 Task<> MixedLoad::gateway_main(Env& env) {

@@ -36,7 +36,7 @@ class MixedLoad final : public WorkloadRun {
   Task<> operate(Desk desk);
   Task<> audit(Env& env);
 
-  const metadata::Tables* committed_rows() const;
+  mixed::GroupTables committed_rows() const;
   bool is_over() const { return stopping_ || run_.machines.now() >= Instant(load_.until); }
 
   const RunContext& run_;

@@ -15,9 +15,11 @@ void redraw_as_mixed(uint64_t seed, Scenario& scenario) {
   if (seed % 16 != 9 || shape.older_build || shape.groups.names > 0) return;
   Random random = Random(seed).fork("mixed");
   make_room_for_mounts(scenario);
+  for (Workload& load : scenario.workload) load.think *= 2;
+  scenario.expect.operations_min /= 2;
   shape.claim_silence = 6s;
   scenario.mixed = {.clients = 2,
-                    .think = draw_duration(random, 120ms, 240ms),
+                    .think = draw_duration(random, 200ms, 400ms),
                     .until = scenario.workload.front().until};
   for (const FaultKind kind : {FaultKind::kKill, FaultKind::kPause, FaultKind::kPartition})
     for (const char* victim : {"mount:any", "mount:any", "gateway:any"})

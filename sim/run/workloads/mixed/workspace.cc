@@ -72,16 +72,14 @@ bool Workspace::is_used_up(Instant now) const {
          });
 }
 
-bool is_in_bucket(std::string_view path) { return !path.starts_with("/."); }
-
 Workspaces::Workspaces(const RunClock& clock, Rows rows) : clock_(clock), rows_(std::move(rows)) {}
 
 Instant Workspaces::now() { return last_time_ = std::max(clock_.now(), last_time_ + 1ns); }
 
 std::optional<Inventory> Workspaces::inventory_of(const Workspace& workspace) const {
-  const metadata::Tables* tables = rows_();
-  if (tables == nullptr) return std::nullopt;
-  return take_inventory(*tables, workspace.tops);
+  const GroupTables groups = rows_();
+  if (groups.empty()) return std::nullopt;
+  return take_inventory(groups, workspace.tops);
 }
 
 std::vector<Workspace*> Workspaces::in_use() {

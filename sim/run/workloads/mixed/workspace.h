@@ -47,12 +47,10 @@ class Workspace {
   std::map<std::string_view, uint32_t> numbers_;  // by the bytes in `records_`
 };
 
-bool is_in_bucket(std::string_view path);
-
 class Workspaces {
  public:
-  // Gives the committed metadata, or null while their newest entries are not known.
-  using Rows = std::function<const metadata::Tables*()>;
+  // Gives the committed metadata, or no group while their newest entries are not known.
+  using Rows = std::function<GroupTables()>;
   Workspaces(const RunClock& clock, Rows rows);
 
   // The time of the run, and later than the last call's.
