@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "core/env/nursery.h"
+#include "core/namespace/api/cluster_version.h"
 #include "nodes/client/client.h"
 #include "nodes/client/read/block_check.h"
 
