@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from source import Source
 
 _PRODUCT = ("core/", "nodes/", "net/", "tools/")
+_SUFFIXES = (".h", ".cc", ".py", ".js")
+_ADVICE = "decide by the error's code or Reason (core/base/reason.h)"
 _LEGACY = ("core/base/error_coding.cc", "legacy_reason")
 _OWNER = r"(?:\w+(?:\(\))?(?:\.|->|::))*"
 _TEXT = (r"(?:(?:\.|->)(?:message|strerror|what)\b(?:\(\))?"
@@ -27,7 +29,7 @@ def _decisions(text: str) -> re.Pattern[str]:
 
 def check(source: Source) -> Iterator[tuple[int, str, str]]:
     """Finds searches and comparisons of a message, also through a local variable."""
-    if not source.path.startswith(_PRODUCT) or not source.path.endswith((".h", ".cc", ".py", ".js")):
+    if not source.path.startswith(_PRODUCT) or not source.path.endswith(_SUFFIXES):
         return
     code = source.code if source.is_cpp else source.text
     if not re.search(_TEXT, code):
@@ -40,6 +42,7 @@ def check(source: Source) -> Iterator[tuple[int, str, str]]:
     for match in found:
         line = source.line_at(match.start())
         if source.path == _LEGACY[0] and any(
-                f.name == _LEGACY[1] and f.first_line <= line <= f.last_line for f in source.functions):
+                f.name == _LEGACY[1] and f.first_line <= line <= f.last_line
+                for f in source.functions):
             continue
-        yield line, " ".join(match[0].split()), "decide by the error's code or Reason (core/base/reason.h)"
+        yield line, " ".join(match[0].split()), _ADVICE
