@@ -68,7 +68,9 @@ Task<Outcome<std::string>> FileSystem::get_xattr(NodeNumber node, std::string na
     co_return co_await get_protection(std::move(inode), std::move(name));
   const auto label = label_of(name);
   if (!label) co_return refuse(name.starts_with("system.") ? EOPNOTSUPP : ENODATA);
-  CO_TRY(found, co_await calls_.inspect(inode, {.labels = true}));
+  metadata::InodeQuery query{.labels = true};
+  if (parts_.is_users()) query.access = 4;  // xattr(7) demands the right to read
+  CO_TRY(found, co_await calls_.inspect(inode, std::move(query)));
   for (metadata::Label& one : found.labels)
     if (one.kind == metadata::LabelKind::kXattr && one.name == *label)
       co_return std::move(one.value);

@@ -79,6 +79,7 @@ class WholeTrees(MountCase):
         self.assertIn("user:bin:r--", shell("touch f; setfacl -m u:bin:r f; getfacl f", own))
         self.assertIn("user:bin:r--", self.cluster.rows("stat", self.path + "/f")[0]["acl"])
         self.assert_errno(errno.EPERM, os.setxattr, own / "f", "security.capability", CAPABILITY)
+        self.assert_errno(errno.EACCES, os.getxattr, own / "barred", "user.note")
         # The mode stays the same, and the other kernel has cached the ACL.
         shell("cat granted; setfacl -n -x u:daemon granted", self.a)
         self.assertEqual(shell(attempts, self.b, **DAEMON), ",r,,")
@@ -99,6 +100,22 @@ class WholeTrees(MountCase):
                     file.write(b"x")
                 self.assertLess(self.first.metric("queries_total") - before, 1000)
             self.assertEqual(os.listxattr(self.b / "f"), [])
+
+    def test_put_and_get_do_not_give_the_mask_to_the_group(self):
+        local = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for place in (local, self.a):
+            shell("umask 077; mkdir d; echo x >d/f; setfacl -m u:bin:rw d d/f", place)
+        self.cluster.dogfs("put", "-r", local / "d", self.path + "/copy")
+        self.cluster.dogfs("get", "-r", self.path + "/d", local / "copy")
+        for place in (local, self.b):
+            self.assertEqual(shell("stat -c %a copy copy/f", place), "700\n600\n")
+        self.cluster.dogfs("get", self.path + "/copy/f", local / "d/f")
+        self.assertEqual(described(local / "d"), described(self.b / "d"))
+
+    def test_nobody_does_not_own_the_files_of_unknown_accounts(self):
+        shell("touch f; chmod 660 f", self.a)
+        self.cluster.dogfs("chown", "stranger:strangers", self.path + "/f")
+        shell("test -e f && test ! -r f", self.b, user=65534, group=65534, extra_groups=[])
 
     def test_numeric_ids_are_stored_as_numbers(self):
         shell("touch f; chown 1:2 f; setfacl -m u:2:r f", self.own_mount("--numeric-ids").directory)

@@ -13,8 +13,7 @@ namespace dogfs::mount {
 
 // EINVAL for a malformed ACL, E2BIG for too many entries.
 Task<Attempt<metadata::PosixAcl>> acl_from_xattr(Owners& owners, std::string value);
-// Leaves out the names that have no account here: as nobody's entries they would give that account
-// their rights.
+// Leaves out the names that have no account here.
 Task<Attempt<std::string>> acl_to_xattr(Owners& owners, metadata::PosixAcl acl);
 
 // Whether the kernel would give the caller these rights, by the inode's mode and stored ACL.

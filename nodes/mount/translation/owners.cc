@@ -86,7 +86,7 @@ std::optional<uint32_t> Owners::shown_id(Kind kind, const std::string& name) con
   if (const auto id = literal_id(kind, name)) return id;
   const auto known = ids_.find({kind, name});
   if (known == ids_.end()) return std::nullopt;
-  const uint32_t id = known->second.value.value_or(kNobody);
+  const uint32_t id = known->second.value.value_or(kUnknownId);
   if (begins_renewal(known->second.renew_at)) parts_.spawn(fetch_id(kind, name));
   return id;
 }

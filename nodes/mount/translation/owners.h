@@ -19,8 +19,9 @@ namespace dogfs::mount {
 class Owners {
  public:
   using Kind = Accounts::Kind;
-  // For names that this machine has no account for.
-  static constexpr uint32_t kNobody = 65534;
+  // For names that this machine has no account for. Not nobody's id, whose processes would own
+  // those files: no account has the 16-bit -1, and yet the usual user namespaces map it.
+  static constexpr uint32_t kUnknownId = 65535;
 
   Owners(const MountParts& parts, Accounts& accounts) : parts_(parts), accounts_(accounts) {}
 

@@ -18,6 +18,7 @@
 #include "tools/dogfs/files/tree_options.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
+#include "tools/dogfs/transfer/carried_attributes.h"
 #include "tools/dogfs/transfer/continued_get.h"
 #include "tools/dogfs/transfer/file_transfer.h"
 #include "tools/dogfs/transfer/local_file.h"
@@ -329,8 +330,7 @@ Task<Result<void>> get_one(Context context, Get request, TransferRules rules, st
   nodes::GetOptions options;
   options.offset = request.offset.value_or(0);
   options.length = request.length.value_or(UINT64_MAX);
-  if (!request.offset && !request.length)
-    CO_TRY_VOID(sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified}));
+  if (!request.offset && !request.length) CO_TRY_VOID(sink->carry(carried_attributes(attributes)));
   const uint64_t behind = attributes.length - std::min(options.offset, attributes.length);
   Progress progress(context.env, context.output, std::min(options.length, behind));
   sink->watch(progress.callback());
@@ -376,8 +376,7 @@ Task<Result<void>> get_many(Context context, Get request, TransferRules rules,
       files.push_back({.local = to,
                        .path = path,
                        .bytes = found->attributes.length,
-                       .attributes = {.mode = found->attributes.inode.mode,
-                                      .modified = found->attributes.modified},
+                       .attributes = carried_attributes(found->attributes),
                        .target = found->attributes.link_target});
     } else if (!rules.filter.below(path).enters("")) {
       continue;

@@ -7,6 +7,7 @@
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/progress.h"
+#include "tools/dogfs/transfer/carried_attributes.h"
 #include "tools/dogfs/transfer/local_file.h"
 
 namespace dogfs::tool {
@@ -55,7 +56,7 @@ Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, 
                                      fmt::format("{:x}-{}", version.file.value, version.changes)));
   sink->limit(throttle);
   const KeptPart kept(output, *sink);
-  CO_TRY_VOID(sink->carry({.mode = attributes.inode.mode, .modified = attributes.modified}));
+  CO_TRY_VOID(sink->carry(carried_attributes(attributes)));
   const uint64_t length = attributes.length;
   nodes::GetOptions options;
   options.offset = sink->begins_at();

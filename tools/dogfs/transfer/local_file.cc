@@ -18,6 +18,7 @@
 #include "core/env/env.h"
 #include "nodes/client/procedures/part_name.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/transfer/carried_attributes.h"
 #include "tools/dogfs/transfer/throttle.h"
 
 namespace dogfs::tool {
@@ -81,8 +82,7 @@ class LocalDescriptor {
   CarriedAttributes attributes() const {
     struct stat status{};
     if (!regular_ || ::fstat(fd_, &status) != 0) return {};
-    return {.mode = static_cast<uint16_t>(status.st_mode & 07777),
-            .modified = to_wall_time(status.st_mtim)};
+    return carried_attributes(status, fd_);
   }
   // Since it was opened. A new name or mode is no change of its bytes.
   bool was_written() const {
@@ -402,7 +402,7 @@ Result<void> LocalSink::open_temporary() {
   return take_mode();
 }
 
-// Mode and owner of a file that is replaced, or the mode of any new one.
+// Mode, ACL and owner of a file that is replaced, or the mode of any new one.
 Result<void> LocalSink::take_mode() {
   struct stat before{};
   const mode_t mask = ::umask(0);
@@ -414,6 +414,7 @@ Result<void> LocalSink::take_mode() {
     if (::fchown(file_->fd(), static_cast<uid_t>(-1), before.st_gid) != 0)
       before.st_mode &= ~mode_t{S_ISGID};
   }
+  if (replaces_) TRY_VOID(take_local_acl(path_.string(), file_->fd()));
   if (::fchmod(file_->fd(), replaces_ ? before.st_mode & 07777 : 0666 & ~mask) != 0)
     return fail_errno(errno, path_.string());
   return {};

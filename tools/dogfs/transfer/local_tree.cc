@@ -11,6 +11,7 @@
 #include "core/env/env.h"
 #include "nodes/client/procedures/part_name.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/transfer/carried_attributes.h"
 #include "tools/dogfs/transfer/local_file.h"
 #include "tools/dogfs/transfer/local_links.h"
 
@@ -19,11 +20,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-CarriedAttributes attributes_of(const struct stat& status) {
-  return {.mode = static_cast<uint16_t>(status.st_mode & 07777),
-          .modified = to_wall_time(status.st_mtim)};
-}
-
 class Walk {
  public:
   Walk(fs::path top, Selection selection, Symlinks links)
@@ -31,7 +27,7 @@ class Walk {
 
   Result<WalkedTree> run() {
     struct stat status{};
-    if (::stat(top_.c_str(), &status) == 0) found_.top = attributes_of(status);
+    if (::stat(top_.c_str(), &status) == 0) found_.top = carried_attributes(status, top_.string());
     std::vector<std::string> directories{""};
     while (!directories.empty()) {
       const std::string below = std::move(directories.back());
@@ -74,7 +70,7 @@ class Walk {
     found_.tree.push_back({.path = path,
                            .directory = directory,
                            .bytes = directory ? 0 : static_cast<uint64_t>(meant.st_size),
-                           .attributes = attributes_of(meant)});
+                           .attributes = carried_attributes(meant, full)});
     return directory && selection_.enters(path) ? std::optional(path) : std::nullopt;
   }
 
@@ -106,7 +102,8 @@ Result<void> finish_directories(const fs::path& top, const Tree& directories) {
   for (auto entry = directories.rbegin(); entry != directories.rend(); ++entry) {
     const fs::path path = entry->path.empty() ? top : top / entry->path;
     TRY_VOID(sync_directory(path));
-    const auto& [mode, modified] = entry->attributes;
+    const auto& mode = entry->attributes.mode;
+    const auto& modified = entry->attributes.modified;
     if (mode && ::chmod(path.c_str(), *mode & 0777) != 0) return fail_errno(errno, path.string());
     if (!modified) continue;
     const timespec times[] = {{.tv_sec = 0, .tv_nsec = UTIME_OMIT}, to_timespec(*modified)};

@@ -4,6 +4,7 @@
 
 #include "nodes/client/procedures/directories.h"
 #include "nodes/client/procedures/part_name.h"
+#include "tools/dogfs/transfer/carried_attributes.h"
 
 namespace dogfs::tool {
 
@@ -15,7 +16,7 @@ Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string
       return false;
     const bool is_directory = attributes.kind == metadata::EntryKind::kDirectory;
     // A file that could not be measured counts as changed.
-    CarriedAttributes carried{.mode = attributes.inode.mode, .modified = attributes.modified};
+    CarriedAttributes carried = carried_attributes(attributes);
     if (attributes.appending) carried.modified.reset();
     tree.push_back({.path = path,
                     .directory = is_directory,

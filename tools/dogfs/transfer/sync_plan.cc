@@ -23,7 +23,8 @@ bool is_same(const TreeEntry& a, const TreeEntry& b) {
 // Where both are known. Nobody gets a program that runs as its owner by a sync.
 bool has_other_mode(const TreeEntry& a, const TreeEntry& b) {
   const auto& [x, y] = std::pair(a.attributes.mode, b.attributes.mode);
-  return x && y && ((*x ^ *y) & 0777) != 0;
+  // No chmod gives the group a right that the target's ACL withholds.
+  return x && y && ((*x ^ *y) & 0777 & ~b.attributes.mask_only_bits) != 0;
 }
 
 class Planner {

@@ -19,6 +19,7 @@ namespace dogfs::tool {
 struct CarriedAttributes {
   std::optional<uint16_t> mode;  // 12 bits
   std::optional<WallTime> modified;
+  uint16_t mask_only_bits = 0;  // group bits that an ACL's mask has, but its owning group lacks
   bool operator==(const CarriedAttributes&) const = default;
 };
 

@@ -6,6 +6,7 @@
 
 #include "core/env/perform_all.h"
 #include "core/namespace/api/path.h"
+#include "tools/dogfs/transfer/carried_attributes.h"
 #include "tools/dogfs/transfer/local_tree.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
@@ -85,8 +86,7 @@ Tree directories_of(const Tree& tree) {
 Task<Result<CarriedAttributes>> top_attributes(nodes::Client& client, std::string path) {
   if (path == "/") co_return CarriedAttributes();
   CO_TRY(found, co_await client.stat(path));
-  co_return CarriedAttributes{.mode = found.attributes.inode.mode,
-                              .modified = found.attributes.modified};
+  co_return carried_attributes(found.attributes);
 }
 
 std::string below_local(const std::string& directory, const std::string& path) {
