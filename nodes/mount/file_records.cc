@@ -20,6 +20,7 @@ FileRecords::FileRecords(Handover& handover) : handover_(handover) {
   });
   for (auto& [number, handle] : handles_) {
     HandleRecord& record = handle.record;
+    count_mapper(record, 1);
     if (unsynced(record.file.file).is_dirty) record.error = EIO;
     if (lock_users.contains(record.uid)) record.is_revoked = true;
     if (!record.is_revoked) inherited_[record.file.file].insert(number);
@@ -33,13 +34,37 @@ void FileRecords::save(const Handle& handle) {
   if (handle.slot) handover_.handles.set(*handle.slot, handle.record);
 }
 
+void FileRecords::count_mapper(const HandleRecord& record, int change) {
+  if (!record.mode.reads || !record.mode.writes) return;
+  const std::pair key(record.file.file, record.uid);
+  mappers_[key] += change;
+  if (mappers_[key] == 0) mappers_.erase(key);
+}
+
+std::set<uint32_t> FileRecords::mappers_of(InodeId file) const {
+  std::set<uint32_t> users;
+  for (auto at = mappers_.lower_bound({file, 0}); at != mappers_.end() && at->first.first == file;
+       ++at)
+    users.insert(at->first.second);
+  return users;
+}
+
+std::set<InodeId> FileRecords::mappable_by(const std::set<uint32_t>& users) const {
+  std::set<InodeId> files;
+  for (const auto& [mapper, handles] : mappers_)
+    if (users.contains(mapper.second)) files.insert(mapper.first);
+  return files;
+}
+
 void FileRecords::add(const HandleRecord& record) {
+  count_mapper(record, 1);
   handles_[record.handle] = {record, handover_.handles.add(record)};
 }
 
 void FileRecords::remove(HandleNumber handle) {
   const auto removed = handles_.extract(handle);
   if (!removed) return;
+  count_mapper(removed.mapped().record, -1);
   if (const auto slot = removed.mapped().slot) handover_.handles.remove(*slot);
   const auto file = inherited_.find(removed.mapped().record.file.file);
   if (file == inherited_.end()) return;

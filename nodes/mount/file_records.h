@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "nodes/mount/handover.h"
@@ -25,6 +26,10 @@ class FileRecords {
   // The handles of earlier workers that this worker may serve, and does not serve yet.
   std::vector<HandleRecord> inherited(InodeId file) const;
   void adopt(InodeId file) { inherited_.erase(file); }
+  // Whoever has a file open for reading and writing may store into its pages, which all users
+  // share.
+  std::set<uint32_t> mappers_of(InodeId file) const;
+  std::set<InodeId> mappable_by(const std::set<uint32_t>& users) const;
 
   // False: a crash would lose a write to this file unnoticed, so commit it before the reply.
   bool can_mark(InodeId file) const;
@@ -47,6 +52,7 @@ class FileRecords {
   };
 
   void save(const Handle& handle);
+  void count_mapper(const HandleRecord& record, int change);
   UnsyncedRecord unsynced(InodeId file) const;
   void save(const UnsyncedRecord& record);
 
@@ -54,6 +60,7 @@ class FileRecords {
   std::map<HandleNumber, Handle> handles_;
   std::map<InodeId, uint32_t> unsynced_;  // their slots
   std::map<InodeId, std::set<HandleNumber>> inherited_;
+  std::map<std::pair<InodeId, uint32_t>, int> mappers_;  // handles, by file and user
 };
 
 }  // namespace dogfs::mount

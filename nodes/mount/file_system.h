@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "nodes/mount/locks/file_locks.h"
+#include "nodes/mount/locks/page_fence.h"
 #include "nodes/mount/locks/registration.h"
 #include "nodes/mount/page_cache.h"
 #include "nodes/mount/translation/inode_numbers.h"
@@ -164,6 +165,7 @@ class FileSystem {
 
   Attempt<Description> description(HandleNumber handle) const;
   Attempt<Description> writable(HandleNumber handle);
+  Attempt<Description> writer_of_pages(HandleNumber handle);
   bool is_retry(const Caller& caller, bool creates);
   std::unexpected<Failure> ask_for_retry(const Caller& caller);
   Task<Attempt<Opened>> open_inode(Caller caller, InodePointer inode, OpenMode mode, bool retry);
@@ -187,6 +189,7 @@ class FileSystem {
   InodeNumbers numbers_;
   LockTable lock_table_{parts_.handover};
   Claims claims_;
+  PageFence page_fence_{parts_, lock_table_};
   Fence fence_{parts_, claims_, lock_table_};
   Registration registration_{parts_, claims_, lock_table_};
   FileReads reads_;

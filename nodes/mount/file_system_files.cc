@@ -194,7 +194,7 @@ void FileSystem::clear_set_id_bits(const FileDescription& file) {
 
 Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer bytes) {
   // An error would reach no program, and would lose the pages of the mapping, too.
-  CO_TRY(file, place.mapped ? description(handle) : writable(handle));
+  CO_TRY(file, place.mapped ? writer_of_pages(handle) : writable(handle));
   if (bytes.empty()) co_return Outcome<>();
   if (fence_.stops(file->uid)) co_return refuse(EIO);
   const InodePointer& inode = file->inode;
@@ -204,9 +204,10 @@ Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer 
   const auto offset = place.appends ? std::nullopt : std::optional(place.offset);
   const bool may_continue =
       place.appends && uses_pages && may_be_head_of_write(place.offset, length);
+  const Users users = place.mapped ? parts_.records.mappers_of(inode->file.file) : Users{file->uid};
   Attempt<> taken;
   do {  // The kernel would not send the pages of a mapping again.
-    taken = co_await writes_.write(file->uid, inode, offset, bytes, may_continue);
+    taken = co_await writes_.write(users, inode, offset, bytes, may_continue);
   } while (place.mapped && !taken && taken.error().is_transient());
   CO_TRY_VOID(taken);
   parts_.counts.written_bytes += length;
@@ -250,14 +251,19 @@ Task<Outcome<>> FileSystem::sync(HandleNumber handle) {
 // Pages of a mapping are written after close(2). The version ends before the first wait, since the
 // next open may follow at once.
 Task<> FileSystem::release(HandleNumber handle, std::optional<uint64_t> flock_owner) {
-  for (const auto& request : unlocks_at_release(handle, flock_owner)) locks_.begin_unlock(request);
+  for (const auto& request : unlocks_at_release(handle, flock_owner)) {
+    page_fence_.note_unlock(*request.holder);
+    locks_.begin_unlock(request);
+  }
+  const InodeId id = parts_.records.file_of(handle);
   parts_.records.remove(handle);
   const auto found = descriptions_.extract(handle);
-  if (!found) co_return;
+  if (!found) co_return co_await page_fence_.purge(id);
   const Description& file = found.mapped();
   OpenState& state = file->state();
   if (file->mode.writes && file->mode.reads) --state.mappable_handles;
   if (file->mode.writes && --state.writing_handles == 0) writes_.close(file->inode);
+  co_await page_fence_.purge(id);
   if (file->mode.writes) std::ignore = co_await writes_.drain(file->inode);
   if (const std::shared_ptr<Event> unlocked = state.last_unlock)
     co_await unlocked->wait_for(parts_.options.timeout);

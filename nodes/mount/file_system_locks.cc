@@ -12,10 +12,31 @@ void FileSystem::fail_lock_holder(const LockHolder& holder) {
   writes_.fail_changes_of(holder.users());
 }
 
+// Linux writes all dirty pages of a file through the handle that has mapped it last. That handle
+// may have ended with a lock of another user.
+Attempt<FileSystem::Description> FileSystem::writer_of_pages(HandleNumber handle) {
+  const InodeId id = parts_.records.file_of(handle);
+  if (!page_fence_.stops(id)) {
+    if (auto own = description(handle)) return own;
+    for (const auto& [number, file] : descriptions_)
+      if (file->inode->file.file == id && file->mode.reads && file->mode.writes &&
+          !file->has_lost_locks)
+        return file;
+  }
+  // The kernel keeps a refused page, and would send its bytes again with the next store.
+  if (const InodePointer inode = parts_.inodes.find(id)) {
+    ++inode->foreign_changes;
+    calls_.settle_caches_soon(inode);
+  }
+  return refuse(EIO);
+}
+
 void FileSystem::note_flush(HandleNumber handle, uint64_t lock_owner) {
   const metadata::FileLock all{.owner = lock_owner};
-  if (const auto holder = lock_table_.find(parts_.records.file_of(handle), all))
+  if (const auto holder = lock_table_.find(parts_.records.file_of(handle), all)) {
+    page_fence_.note_unlock(*holder);
     lock_table_.believe(holder, all);
+  }
 }
 
 // The kernel sends no unlock for the ranges of an open file description (F_OFD_SETLK).
@@ -33,15 +54,21 @@ std::vector<FileLocks::Request> FileSystem::unlocks_at_release(
 }
 
 void FileSystem::note_release(HandleNumber handle) {
-  for (const auto& request : unlocks_at_release(handle, {}))
+  for (const auto& request : unlocks_at_release(handle, {})) {
+    page_fence_.note_unlock(*request.holder);
     lock_table_.believe(request.holder, request.lock);
+  }
 }
 
 Task<Attempt<>> FileSystem::unlock(HandleNumber handle, metadata::FileLock lock) {
   const InodeId file = parts_.records.file_of(handle);
-  const HolderPointer holder = lock_table_.find(file, lock);
-  if (!holder) co_return Attempt<>();
-  co_return co_await locks_.unlock({parts_.inodes.find(file), holder, lock});
+  Attempt<> outcome;
+  if (const HolderPointer holder = lock_table_.find(file, lock)) {
+    page_fence_.note_unlock(*holder);
+    outcome = co_await locks_.unlock({parts_.inodes.find(file), holder, lock});
+  }
+  co_await page_fence_.purge(file);
+  co_return outcome;
 }
 
 Task<Outcome<>> FileSystem::lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
@@ -50,6 +77,7 @@ Task<Outcome<>> FileSystem::lock(Caller caller, HandleNumber handle, metadata::F
   if (lock.last >= INT64_MAX) lock.last = UINT64_MAX;  // no offset lies beyond
   // An unlock also works through a descriptor that is of no other use, and then ends the fence.
   if (lock.type == metadata::LockType::kUnlocked) co_return co_await unlock(handle, lock);
+  co_await page_fence_.purge(parts_.records.file_of(handle));
   CO_TRY(file, description(handle));
   const HolderPointer holder = lock_table_.find_or_add(
       {.file = file->inode->file,

@@ -121,7 +121,7 @@ Task<Attempt<>> WriteBack::await_room(InodePointer inode, size_t memory, bool ap
   }
 }
 
-Task<Attempt<>> WriteBack::write(uint32_t user, InodePointer inode, std::optional<uint64_t> offset,
+Task<Attempt<>> WriteBack::write(Users users, InodePointer inode, std::optional<uint64_t> offset,
                                  Buffer bytes, bool may_continue) {
   const std::shared_ptr<OpenState> state = inode->open;
   const uint64_t begin = offset ? *offset : shown_status(*inode).length;
@@ -131,12 +131,13 @@ Task<Attempt<>> WriteBack::write(uint32_t user, InodePointer inode, std::optiona
   const size_t memory = bytes.size() + kBytesPerWrite;
   CO_TRY_VOID(co_await await_room(inode, memory, !offset));
   if (state->losses != losses) co_return refuse(state->last_error);
-  if (fence_.stops(user)) co_return refuse(metadata::Obstacle::kClaimLost);
+  if (std::ranges::any_of(users, [this](uint32_t user) { return fence_.stops(user); }))
+    co_return refuse(metadata::Obstacle::kClaimLost);
 
   parts_.records.mark_dirty(inode->file.file);
   const uint64_t length = shown_status(*inode).length;
   Batch& batch = open_batch(inode);
-  batch.users.insert(user);
+  batch.users.merge(users);
   budget_.take(memory);
   batch.memory_bytes += memory;
   batch.appends = !offset;

@@ -21,7 +21,7 @@ class WriteBack {
   // Takes the bytes, when there is room for them. Without an offset they go to the end of the file.
   // EDQUOT: they would exceed a quota. An append that `may_continue` is committed together with the
   // next append, if that comes soon.
-  Task<Attempt<>> write(uint32_t user, InodePointer inode, std::optional<uint64_t> offset,
+  Task<Attempt<>> write(Users users, InodePointer inode, std::optional<uint64_t> offset,
                         Buffer bytes, bool may_continue);
   // Adds attributes to the next commit of an open file.
   void defer(uint32_t user, const InodePointer& inode, const metadata::AttributeChange& change);

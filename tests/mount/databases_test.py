@@ -157,7 +157,8 @@ class Databases(MountCase):
         for writer in writers:
             writer.kill()
         committed = set().union(*(writer.committed() for writer in writers))
-        print(f"{self._testMethodName}: {len(committed)} commits, {KILLS} kills of each kind")
+        print(f"{self._testMethodName}: {len(committed)} commits, {KILLS} kills of each kind",
+              flush=True)
         return committed
 
     def test_sqlite(self):

@@ -45,6 +45,13 @@ class LockCase(MountCase):
         self.addCleanup(succeeds, file.close)
         return file
 
+    def map(self, path, user=0):
+        os.seteuid(user)
+        try:
+            return self.enterContext(mmap.mmap(self.open(path).fileno(), 0))
+        finally:
+            os.seteuid(0)
+
     def assert_other_user_works(self, place):
         self.a.chmod(0o777)
         eventually(lambda: place.stat().st_mode & 0o2, "the new mode")
@@ -200,6 +207,25 @@ class Fences(LockCase):
             succeeds(holder.close)
             eventually(lambda: succeeds((place / "result").unlink), "the end of the fence")
 
+    def test_shared_pages_lose_the_stores_of_the_fenced_user_and_then_work(self):
+        """Linux writes them through the descriptor of whoever has mapped the file last."""
+        mount = self.own_mount("--shared")
+        for users in ((0, 2002), (2002, 0)):
+            name = f"pages-{users[0]}"
+            (self.b / name).write_text("new.")
+            (self.b / name).chmod(0o666)
+            holder, successor = (self.open(at / f"{name}.lock") for at in (mount.directory, self.b))
+            self.assertTrue(try_lock(holder))
+            pages = {user: self.map(mount.directory / name, user) for user in users}
+            pages[0][:3] = b"old"
+            mount.signal(signal.SIGKILL)
+            eventually(lambda: try_lock(successor), "the end of the lock")
+            self.assert_errno(errno.EIO, fcntl.flock, holder, fcntl.LOCK_UN)
+            self.assert_errno(errno.EIO, pages[2002].flush)
+            pages[2002][3:] = b"!"
+            pages[2002].flush()
+            self.assertEqual((self.b / name).read_text(), "new!")
+
     def test_an_administrator_finds_the_holder_and_evicts_its_mount(self):
         mount = self.own_mount()
         holder = self.open(mount.directory / "lock")
@@ -265,7 +291,11 @@ class Pauses(LockCase):
         self.assertEqual([is_free("idle"), is_free("freed")], [False, True])
         self.assert_errno(errno.EIO, (robbed.directory / "note").unlink)
         self.assert_other_user_works(robbed.directory)
+        pages = self.map(robbed.directory / "note")
+        pages[:] = b"y"
         self.assert_errno(errno.EIO, fcntl.lockf, taken, fcntl.LOCK_UN, 1, 5)
+        self.assert_errno(errno.EIO, pages.flush)
+        self.assertEqual((pages[:], (self.b / "note").read_bytes()), (b"x", b"x"))
         (robbed.directory / "note").unlink()
 
 

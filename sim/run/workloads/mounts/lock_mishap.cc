@@ -13,6 +13,7 @@ namespace {
 constexpr uint32_t kHoldingProcess = 1;
 constexpr uint32_t kChildOfHolder = 2;
 constexpr uint32_t kBystander = 3;  // a process, and its user
+constexpr std::string_view kJournalText = "begun";
 constexpr Duration kMishapPollEvery = 500ms;
 constexpr Duration kLockFreedWithin = 5s;  // after the claim has ended
 constexpr std::array<std::string_view, 4> kMishapFigures{
@@ -78,6 +79,7 @@ Task<> LockMishap::play() {
   const auto outcome = co_await with_files();
   record_.judge_outcome(fmt::format("{} ({})", name_, figure), began, outcome);
   if (outcome) ++record_.tally[figure];
+  record_.tally["mount_locks_regained"] += holder_.file_system().counts().regained_locks;
 }
 
 SystemCall<Descriptor> LockMishap::open(Kernel* kernel, uint32_t process, std::string suffix) {
@@ -101,12 +103,37 @@ void LockMishap::refute(const mount::Outcome<>& outcome, std::string_view deed) 
 SystemCall<> LockMishap::with_files() {
   CO_TRY(held, co_await open(&holder_, kHoldingProcess, ""));
   CO_TRY(rival_file, co_await open(&rival_, kBystander, ""));
-  CO_TRY_VOID(co_await holder_.lock(held, lock_, 0s));
+  CO_TRY_VOID(co_await judge_handover(held, rival_file));
   // Then the fence meets a write, and otherwise a new name.
   if (env_.random().chance(1, 2)) CO_TRY_VOID(co_await save_result(kChildOfHolder));
   CO_TRY_VOID(co_await strike(rival_file));
   co_return co_await (setting_.kind == Kind::kExpiryAlone ? judge_regained(held, rival_file)
                                                           : judge_fenced(held, rival_file));
+}
+
+// The holder gets the lock from the rival, who has filled a journal that the holder's kernel had
+// cached as empty.
+SystemCall<> LockMishap::judge_handover(Descriptor held, Descriptor rival_file) {
+  CO_TRY_VOID(co_await rival_.lock(rival_file, lock_, 0s));
+  CO_TRY(written, co_await open(&rival_, kBystander, "-journal"));
+  CO_TRY(journal, co_await open(&holder_, kHoldingProcess, "-journal"));
+  journal_ = journal;
+  CO_TRY_VOID(co_await holder_.stat(journal.node));
+  CO_TRY_VOID(co_await rival_.write(written, 0, Buffer::take(std::string(kJournalText))));
+  CO_TRY_VOID(co_await rival_.close(written));
+  CO_TRY_VOID(co_await rival_.lock(rival_file, as_unlock(lock_), 0s));
+  CO_TRY_VOID(co_await holder_.lock(held, lock_, 0s));
+  CO_TRY(stat, co_await holder_.stat(journal.node));
+  if (stat.length != kJournalText.size()) refute({}, "the next holder saw a stale journal");
+  co_return mount::Outcome<>();
+}
+
+SystemCall<> LockMishap::judge_mapping() {
+  std::ignore = co_await holder_.close(journal_);
+  CO_TRY(journal, co_await open(&rival_, kBystander, "-journal"));
+  CO_TRY(text, co_await rival_.read(journal, 0, kJournalText.size()));
+  if (text != kJournalText) refute({}, "a store into a mapping has outlasted the fence");
+  co_return mount::Outcome<>();
 }
 
 SystemCall<> LockMishap::evict() {
@@ -152,7 +179,11 @@ SystemCall<> LockMishap::judge_fenced(Descriptor held, Descriptor rival_file) {
     co_return mount::Outcome<>();
   }
   CO_TRY_VOID(co_await save_result(kBystander));
+  // Under faults the mount may not know of the loss yet, and then an unlock covers no mapping.
+  if (holder_.file_system().counts().lost_locks > 0)
+    std::ignore = co_await holder_.write_mapped(journal_, 0, "stale");
   refute(co_await holder_.lock(held, as_unlock(lock_), 0s), "a lost lock was released as if held");
+  CO_TRY_VOID(co_await judge_mapping());
   co_return co_await save_result(kHoldingProcess);
 }
 

@@ -30,6 +30,8 @@ class LockMishap {
   Task<> mount_rival();
   Task<> play();
   SystemCall<> with_files();
+  SystemCall<> judge_handover(Descriptor held, Descriptor rival_file);
+  SystemCall<> judge_mapping();
   SystemCall<> strike(Descriptor rival_file);
   SystemCall<> evict();
   SystemCall<> judge_regained(Descriptor held, Descriptor rival_file);
@@ -48,6 +50,7 @@ class LockMishap {
   nodes::Client rival_client_;
   Kernel holder_;
   Kernel rival_;
+  Descriptor journal_;  // the holder's
 };
 
 }  // namespace dogfs::sim::posix

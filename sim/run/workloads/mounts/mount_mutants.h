@@ -69,6 +69,7 @@ inline std::vector<Mutant> mount_mutants() {
        "mount_locks"},
       {"M3604", "a lock guards only the changes of its own file", model, "mount_locks"},
       {"M3605", "a lost lock stops all users of its mount", model, "mount_locks"},
+      {"M3606", "stores into a mapping outlast the fence", model, "mount_holders_robbed"},
       {"M519",
        "a claim ends although it was renewed meanwhile",
        {Oracle::kExpiry},
