@@ -64,7 +64,8 @@ class Formats(unittest.TestCase):
         now = cluster.stored(path)["stat"]
         self.assertEqual({name: now.get(name) for name in expected}, expected, path)
 
-    def check_beside_turn(self, cluster: Cluster, path: str, expected: cluster_text.Row) -> None:
+    def check_beside_turn(self, cluster: Cluster, path: str, expected: cluster_text.Row,
+                          had_turn: bool) -> None:
         """TURN, or a directory above it. Only a turn taken during this test excuses a change."""
         def turn() -> list[cluster_text.Row]:
             with contextlib.suppress(AssertionError):
@@ -76,6 +77,8 @@ class Formats(unittest.TestCase):
         except AssertionError:
             if eventually(turn, f"{TURN} exists")[0]["modified"] < STARTED:
                 raise
+            if not had_turn:  # the record and its directory are new
+                expected = expected | {"du_entries": expected["du_entries"] + 2}
             renewed = ("modified", "version") if path != "/.users" else ()
             self.check_stat(cluster, path, {name: value for name, value in expected.items()
                                             if name not in renewed})
@@ -93,8 +96,8 @@ class Formats(unittest.TestCase):
             if migrated and path + objects.OLD_VERSIONS in paths:
                 names.remove("du_entries")  # the directories of the old versions go
             expected = {name: row["stat"][name] for name in names}
-            if TURN in paths and pathlib.PurePath(TURN).is_relative_to(path):
-                self.check_beside_turn(cluster, path, expected)
+            if pathlib.PurePath(TURN).is_relative_to(path):
+                self.check_beside_turn(cluster, path, expected, TURN in paths)
             else:
                 self.check_stat(cluster, path, expected)
         self.assertEqual(bool(text.requests), text.about["version"] >= objects.OBJECTS_SINCE)
