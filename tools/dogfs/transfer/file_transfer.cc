@@ -2,6 +2,7 @@
 
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
+#include "core/namespace/api/posix/set_id_bits.h"
 #include "tools/dogfs/transfer/local_file.h"
 
 namespace dogfs::tool {
@@ -14,6 +15,7 @@ metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old) {
            label.name == metadata::kUploadLabel;
   });
   old.accessed.reset();
+  if (old.mode) old.mode = metadata::without_set_id_bits(*old.mode);
   return old;
 }
 

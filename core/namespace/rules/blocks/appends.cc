@@ -463,7 +463,11 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   TRY(target, find_target(tables, entry, operation));
   FileRow& row = target.row;
   TRY_VOID(check_plain_appends(target.place.layout, row, operation.path));
-  if (row.unsealed()) return open_already(tables, target, operation.path);
+  if (row.unsealed()) {
+    Response joined = open_already(tables, target, operation.path);
+    if (joined && drop_set_id_bits(tables, row.attributes)) tables.put(target.file, row);
+    return joined;
+  }
   TRY_VOID(check_may_grow(tables, target));
   // The block is made for this storage policy. The row goes on naming that of its weakest block.
   const placement::Policy weakest = row.policy;
@@ -485,6 +489,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   ++row.changes;
   if (target.made) row.changes = 0;
   forget_content(tables, row);
+  drop_set_id_bits(tables, row.attributes);
   row.modified = entry.wall;
   row.posix.changed.reset();
   if (target.key || target.change || row.posix.writer != 0)

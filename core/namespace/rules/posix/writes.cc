@@ -156,6 +156,7 @@ class FileWrite {
     TRY(attributes,
         attributes_of_changed_file(tables_, entry_, row_, std::move(changed.attributes), path_));
     attributes_ = std::move(attributes);
+    if (operation_.change.mode) drop_foreign_set_id_bits(tables_, entry_.asker, attributes_);
     if (row_.posix.is_linked() && counts_as_locked(attributes_.labels))
       return Obstacle::kNotPermitted;
     return operation_.bytes ? check_bytes(layout) : Obstacle::kNone;

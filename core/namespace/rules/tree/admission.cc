@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
@@ -200,6 +201,19 @@ void keep_rights(const Asker* asker, const FileRow& replaced, bool is_copy,
   attributes.group = old.group;
   attributes.protection.acl = old.protection.acl;
   attributes.mode = without_set_id_bits(*old.mode);
+}
+
+bool drop_set_id_bits(const Tables& tables, InodeAttributes& attributes) {
+  if (!tables.has_admission() || !attributes.mode) return false;
+  const uint16_t mode = without_set_id_bits(*attributes.mode);
+  return std::exchange(*attributes.mode, mode) != mode;
+}
+
+void drop_foreign_set_id_bits(const Tables& tables, const Asker* asker,
+                              InodeAttributes& attributes) {
+  if (!tables.has_admission() || asker == nullptr || asker->root || !attributes.mode) return;
+  if (attributes.owner != asker->user) *attributes.mode &= 03777;
+  if (std::ranges::count(asker->groups, attributes.group) == 0) *attributes.mode &= 05777;
 }
 
 }  // namespace dogfs::metadata

@@ -66,4 +66,10 @@ Result<> admit_move(const Tables& tables, const Rename& operation, const Resolve
 void keep_rights(const Asker* asker, const FileRow& replaced, bool is_copy,
                  InodeAttributes& attributes);
 
+// For new bytes or a new owner, where no kernel decides. True if the mode changed.
+bool drop_set_id_bits(const Tables& tables, InodeAttributes& attributes);
+// For a mode that `asker` chooses: a user lends a program only their own name and groups.
+void drop_foreign_set_id_bits(const Tables& tables, const Asker* asker,
+                              InodeAttributes& attributes);
+
 }  // namespace dogfs::metadata

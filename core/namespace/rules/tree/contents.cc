@@ -62,6 +62,7 @@ void put_resized(Tables& tables, const EntryContext& entry, Found& found) {
   found.row.posix.changed.reset();
   found.row.posix.writer = 0;
   forget_content(tables, found.row);
+  drop_set_id_bits(tables, found.row.attributes);
   raise_policy(tables, found.row.policy, found.row);
   tables.resize(found.place.parent(), found.file, found.row);
 }

@@ -164,6 +164,7 @@ Reply Destination::link(Tables& tables, const EntryContext& entry, FileHandle fi
     if (!old || !old->attributes.mode || old->posix.type != FileType::kRegular)
       inherit_acl(tables, home(), EntryKind::kFile, row.attributes);
   }
+  drop_foreign_set_id_bits(tables, entry.asker, row.attributes);
   ObjectChanged changed{.modified = row.modified};
   if (rewritten_) {
     link_rewritten(tables, entry, *rewritten_, file, std::move(row));

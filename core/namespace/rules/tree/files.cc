@@ -165,6 +165,10 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
   FileRow row = *tables.file(target.entry->file());
   begin_awaited_retention(tables, entry, target.parent(), operation.labels, row);
   TRY(asked, changed_attributes(entry.asker, kind, row.attributes, operation));
+  if (operation.mode)
+    drop_foreign_set_id_bits(tables, entry.asker, asked);
+  else if (operation.owner || operation.group)
+    drop_set_id_bits(tables, asked);
   TRY(changed, attributes_of_changed_file(tables, entry, row, std::move(asked), operation.path));
   if (row.posix.is_linked() && counts_as_locked(changed.labels))
     TRY_VOID(check_ordinary_file(row, operation.path, "locked"));

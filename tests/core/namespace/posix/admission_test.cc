@@ -313,6 +313,23 @@ TEST_CASE("a replacement keeps a private file private, unless it names a mode") 
   });
 }
 
+TEST_CASE("no writer gets a program that runs as another user or group") {
+  AdmittingCluster fs(0);
+  fs.must(PutInline{.path = "/top/more", .content = "more"});
+  for (const Operation& operation : std::vector<Operation>{
+           Truncate{"/top/f", 1}, Concatenate{"/top/f", {"/top/more"}},
+           SetAttributes{.path = "/top/f", .owner = "ada"}, OpenAppend{.path = "/top/f"}}) {
+    fs.must(PutInline{.path = "/top/f", .content = "old", .attributes = {.mode = 06777}});
+    fs.must(operation);
+    CHECK_EQ(fs.status("/top/f").mode, 0777);
+  }
+  fs.asker = Asker{.user = "ada"};
+  fs.must(SetAttributes{.path = "/top/f", .mode = 06755});
+  CHECK_EQ(fs.status("/top/f").mode, 0755);
+  fs.must(PutInline{.path = "/top/f", .attributes = {.mode = 06755}});
+  CHECK_EQ(fs.status("/top/f").mode, 04755);
+}
+
 TEST_CASE("below version 16 a replacement applies as it did") {
   GroupsFixture fs(kAdmissionVersion - 1);
   REQUIRE(fs.ask(PutInline{.path = "/f", .attributes = {.mode = 0600}}));
