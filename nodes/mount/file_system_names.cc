@@ -147,6 +147,7 @@ Task<Outcome<Entry>> FileSystem::make(Caller caller, NodeNumber directory, std::
 }
 
 // Others must not find a file under its new name before it has the bytes that were written to it.
+// Nor may a file become a noncurrent version without them.
 Task<Attempt<>> FileSystem::drain_named(InodePointer directory, std::string name) {
   for (const auto& [id, inode] : claims_.open_files())
     if (inode->parent == directory && inode->name == name && !inode->removed)
@@ -180,6 +181,7 @@ Task<Outcome<>> FileSystem::remove(Caller caller, NodeNumber directory, std::str
                                    bool is_directory) {
   name = stored_name(name);
   CO_TRY(parent, directory_to_change(directory, name));
+  CO_TRY_VOID(co_await drain_named(parent, name));
   CO_TRY(removed, co_await change_names(caller.uid, {parent}, [&]() -> metadata::Operation {
            return metadata::RemoveEntry{parent->path_of(name), parent->file.file, is_directory,
                                         !parts_.options.trash};
@@ -197,6 +199,7 @@ Task<Outcome<>> FileSystem::rename(Caller caller, NodeNumber directory, std::str
   CO_TRY(from, directory_to_change(directory, name));
   CO_TRY_VOID(co_await drain_named(from, name));
   CO_TRY(to, directory_to_change(to_directory, to_name));
+  CO_TRY_VOID(co_await drain_named(to, to_name));
   const auto moved = co_await change_names(caller.uid, {from, to}, [&]() -> metadata::Operation {
     return metadata::MoveEntry{from->path_of(name), from->file.file, to->path_of(to_name),
                                to->file.file, no_replace};

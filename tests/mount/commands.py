@@ -106,9 +106,11 @@ class Commands(MountCase):
                  for name, flags in (("log", os.O_APPEND | os.O_DSYNC), ("private", 0))]
         os.write(files[0], b"kept")
         os.fchmod(files[1], 0o600)
+        worker = mount.process()
         mount.signal(signal.SIGKILL)
+        eventually(lambda: mount.process() not in (0, worker), "another worker")
         for file in files:
-            self.assertRaises(OSError, os.close, file)
+            os.close(file)  # nothing was lost
         self.assertEqual(shell("cat log; stat -c %a private", self.b), "kept600\n")
 
     def test_a_user_mounts_through_fusermount(self):

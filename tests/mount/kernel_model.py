@@ -206,6 +206,12 @@ class KernelModel(MountCase):
               self.first.directory / "saves")
         self.assertEqual(re.findall(rb"<Size>(\d+)", s3.ask("GET", "/saves?versions").body),
                          [b"7", b"5", b"3", b"2"])
+        saves = self.first.directory / "saves"
+        for name, remove in (("removed", os.unlink), ("replaced", (saves / "f").rename)):
+            with open(saves / name, "wb", buffering=0) as file:
+                file.write(b"not synced")
+                remove(saves / name)
+            self.assertIn(b"<Size>10<", s3.ask("GET", f"/saves?prefix={name}&versions").body)
 
     def test_threads_outside_the_namespace_of_the_mount_open_a_changing_file(self):
         mount = self.cluster.mount_point()
