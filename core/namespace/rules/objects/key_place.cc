@@ -35,6 +35,7 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
                             row.attributes.mode != inherited.mode ||
                             row.attributes.protection != inherited.protection ||
                             std::ranges::any_of(row.attributes.labels, of_user);
+  if (tables.has_admission() && has_label(row.attributes.labels, kGivenLabel)) return false;
   return !has_settings || MUTANT("M170");
 }
 

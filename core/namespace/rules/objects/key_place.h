@@ -14,6 +14,9 @@
 
 namespace dogfs::metadata {
 
+// On an implied directory that was given another owner or group, and so outlasts its keys.
+inline constexpr std::string_view kGivenLabel = "s3.given";
+
 struct KeyPlace {
   std::vector<std::string> names;    // from the bucket down; the last is the key's own name
   std::vector<InodeId> directories;  // those that exist, from the bucket down; [i] holds names[i]

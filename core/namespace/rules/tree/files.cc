@@ -150,7 +150,11 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
   if (kind == EntryKind::kDirectory) {
     DirectoryRow row = *tables.directory(target.entry->id);
     const bool versioned = versioning_of(row.attributes.labels) != Versioning::kNever;
-    TRY(changed, changed_attributes(entry.asker, kind, std::move(row.attributes), operation));
+    TRY(changed, changed_attributes(entry.asker, kind, row.attributes, operation));
+    if (tables.has_admission() && tables.implied(target.entry->id) &&
+        changed.labels.size() < limits::kLabelsMax &&
+        (changed.owner != row.attributes.owner || changed.group != row.attributes.group))
+      set_label(changed.labels, LabelKind::kXattr, kGivenLabel, "");
     if (versioned && versioning_of(changed.labels) == Versioning::kNever &&
         tables.keeps_objects()) {
       return fail(Code::kDenied, "{} keeps versions, which can only be suspended",

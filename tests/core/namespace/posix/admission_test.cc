@@ -289,6 +289,14 @@ TEST_CASE("neither a shorter retention nor encryption in place frees an unfinish
   });
 }
 
+TEST_CASE("a directory that was given an owner outlasts its last object") {
+  AdmittingCluster fs(0);
+  fs.must(PutInline{.object = ObjectWrite{AdmittingCluster::key("in/f")}});
+  fs.must(SetAttributes{.path = "/top/in", .owner = "ada"});
+  fs.must(DeleteObject{AdmittingCluster::key("in/f")});
+  CHECK_EQ(fs.status("/top/in").owner, "ada");
+}
+
 TEST_CASE("a put keeps the owner of a file without a mode") {
   AdmittingCluster fs(0);
   fs.must(PutInline{.path = "/top/f", .attributes = {.owner = "ada"}});
