@@ -59,8 +59,9 @@ struct ProcedureRig : LocalCluster {
   }
 
   void store(const std::string& path, const std::string& bytes) {
-    REQUIRE(metadata.apply(
-        metadata::MakeDirectory{.path = path.substr(0, path.rfind('/')), .parents = true}));
+    REQUIRE(result_of([&](Env&, Client& client) {
+      return client.make_directory(path.substr(0, path.rfind('/')), true, std::nullopt);
+    }));
     MemorySource source(bytes);
     REQUIRE(result_of([&](Env&, Client& client) { return client.put(path, source, {}); }));
   }
