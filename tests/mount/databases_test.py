@@ -219,7 +219,8 @@ class Databases(MountCase):
                                    postgres.keep_running)
         # No cache may hide a lost page.
         postgres.stop(signal.SIGINT)
-        self.cluster.run("unmount", self.first.directory)
+        said = self.cluster.run("unmount", self.first.directory).stderr  # it may report lost writes
+        eventually(lambda: not self.first.process("dogfs"), f"the end of the mount ({said!r})")
         self.first.start(*self.MOUNT_OPTIONS)
         eventually(lambda: postgres.ask("select 1"), "the start of PostgreSQL")
         self.assertEqual(postgres.ask(AGREEING), [60])

@@ -17,6 +17,7 @@ using metadata::FileLock;
 using metadata::LockType;
 
 constexpr Backoff kLockPolls{2ms, 100ms};
+constexpr uint64_t kLockFileBytesMax = 1024;  // room for a process id and a host name
 
 }  // namespace
 
@@ -40,6 +41,11 @@ void FileLocks::take_answer(const Request& request, metadata::InodeChanged answe
   // An older cluster counts nothing, so there every lock seems to come from another mount.
   if (std::exchange(inode.lock_changes, answer.copied) + 1 != answer.copied)
     ++inode.foreign_lock_uses;
+  // A file's very first lock has no earlier holder, unless the file replaces a locked file. That
+  // may be so for a lock file, which each holder makes anew, and for a file that another mount
+  // wrote.
+  if (answer.copied == 1 && inode.own_change > 0 && answer.status.length > kLockFileBytesMax)
+    inode.settled_lock_uses = inode.foreign_lock_uses;
   if (answer.copied > 0)
     parts_.cluster_version = std::max(parts_.cluster_version, metadata::kRegainedLocksVersion);
   parts_.inodes.accept(inode, std::move(answer.status), asked);
