@@ -291,7 +291,10 @@ class Situations(MountCase):
             cat {mount.directory}/f
             umount {mount.directory} <{mount.directory}/f 2>&1 | grep -q 'target is busy'
             umount -c {mount.directory}
-            [[ $(<{mount.log}) == *unmounted* ]]"""
+            [[ $(<{mount.log}) == *unmounted* ]]
+            mount --fstab fstab -o allow-suid,allow-dev {mount.directory}
+            findmnt -no OPTIONS {mount.directory} | grep -qvE 'nosuid|nodev'
+            umount {mount.directory}"""
         (self.cluster.place / "boot").write_text(script)
         said = shell("unshare --mount bash -e boot", self.cluster.place,
                      env=self.cluster.environment)
