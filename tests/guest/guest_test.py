@@ -59,7 +59,8 @@ class InGuest(unittest.TestCase):
     def test_compose_keeps_its_files_through_down_and_up(self) -> None:
         if not self.options.compose:
             self.skipTest("needs --compose")
-        self.assertEqual(said(self.guest.run("compose", "READ"), "READ"), [[digest(len(SEED)), "-"]])
+        lines = self.guest.run("compose", "READ")
+        self.assertEqual(said(lines, "READ"), [[digest(len(SEED)), "-"]])
 
 
 def main() -> None:

@@ -13,9 +13,9 @@ sys.path.append(str(HERE.parent))
 from patience import PATIENCE  # noqa: E402
 
 TOOLS = HERE.parents[1] / "tools"
-PLACES = {"*.service": "lib/systemd/system", "*.target": "lib/systemd/system", "*.conf": "etc/dogfs",
+PLACES = {"*.service": "lib/systemd/system", "*.target": "lib/systemd/system",
           "*-generator": "lib/systemd/system-generators", "*.fuse.dogfs": "sbin",
-          "postinst": "test"}
+          "*.conf": "etc/dogfs", "postinst": "test"}
 BOOT_SECONDS_MAX = 6 * PATIENCE
 
 
@@ -27,8 +27,8 @@ def run(*words: str | pathlib.Path) -> None:
 
 def run_in(root: pathlib.Path, script: str) -> None:
     """With its own processes, host name and loopback."""
-    run("unshare", "--net", "--uts", "--pid", "--kill-child", f"--mount-proc={root}/proc", "sh", "-c",
-        'ip link set lo up && hostname hosta && exec "$@"', "sh", "chroot", root,
+    run("unshare", "--net", "--uts", "--pid", "--kill-child", f"--mount-proc={root}/proc",
+        "sh", "-c", 'ip link set lo up && hostname hosta && exec "$@"', "sh", "chroot", root,
         "env", "-i", "HOME=/root", "PATH=/usr/sbin:/usr/bin", "sh", "-c", script)
 
 

@@ -18,7 +18,9 @@ TREE = r"""mkdir tree; cd tree; umask 077
     echo private >private
     mkdir -m 2775 team; chgrp bin team; setfacl -m u:daemon:rwx,g:4321:rx,d:u:daemon:rwx,d:o::- team
     mkdir team/below; mkfifo team/pipe; ln -s $'\xff' team/link
-    for name in inherited narrowed stripped $'caf\xe9' %dogfs%caf%E9; do echo $name >team/$name; done
+    for name in inherited narrowed stripped $'caf\xe9' %dogfs%caf%E9; do
+      echo $name >team/$name
+    done
     chmod 640 team/narrowed; setfacl -b team/stripped; ln team/inherited $'\xfe\xff'
     mkdir $'\x80'; mv private $'\x80/\x81'; touch $'\x82'; rm $'\x82'
     echo code >program; chown 1234:4321 program; chmod 4755 program"""
@@ -66,8 +68,8 @@ class WholeTrees(MountCase):
 
     def test_kernel_and_cluster_enforce_the_same_acls(self):
         shell("""for name in granted masked barred; do echo x >$name; done; chmod 600 granted
-                 setfacl -m u:daemon:rw granted masked; chmod 644 masked; setfacl -m u:daemon:- barred
-                 setfacl -m u:daemon:rwx .""", self.a)
+                 setfacl -m u:daemon:rw granted masked; chmod 644 masked
+                 setfacl -m u:daemon:- barred; setfacl -m u:daemon:rwx .""", self.a)
         attempts = """for name in granted masked barred; do
                         cat $name >/dev/null && echo -n r; (echo >>$name) && echo -n w; echo -n ,
                       done"""

@@ -37,8 +37,9 @@ class Units(unittest.TestCase):
         (self.place / "sources").write_text("hosts: files\n")
         for kind, own in (("meta", "--id=1"), ("chunk", "--name=a")):
             done = self.call("unshare", "-rmn", "sh", "-ec",
-                             'mount --bind sources /etc/nsswitch.conf; exec "$0" "$@"', PROGRAM, kind,
-                             own, "--listen=late.invalid:7001", "--join=127.0.0.1:7000", "--data", kind)
+                             'mount --bind sources /etc/nsswitch.conf; exec "$0" "$@"',
+                             PROGRAM, kind, own, "--listen=late.invalid:7001",
+                             "--join=127.0.0.1:7000", "--data", kind)
             self.assertIn("cannot listen on late.invalid", done.stderr)
             final = setting(PACKAGE / f"dogfs-{kind}.service", "RestartPreventExitStatus")
             self.assertNotIn(str(done.returncode), ["0", *final])
@@ -50,7 +51,8 @@ class Units(unittest.TestCase):
     def test_all_servers_outlast_the_service_of_a_mount(self):
         for name, relation in (("meta", "Before"), ("chunk", "Before"), ("chunk@", "Before"),
                                ("mount@", "After"), ("mount@", "Wants")):
-            self.assertIn("dogfs-servers.target", setting(PACKAGE / f"dogfs-{name}.service", relation))
+            self.assertIn("dogfs-servers.target",
+                          setting(PACKAGE / f"dogfs-{name}.service", relation))
 
     @unittest.skipUnless(shutil.which("systemd-escape"), "needs systemd")
     def test_mounts_from_fstab_come_after_the_servers(self):
@@ -60,7 +62,8 @@ class Units(unittest.TestCase):
         self.call(PACKAGE / "dogfs-fstab-generator", "units", SYSTEMD_FSTAB="fstab")
         (drop_in,) = self.place.glob("units/*.mount.d/*")
         self.assertEqual(drop_in.parent.name, "srv-my\\x20dogs.mount.d")
-        self.assertEqual(setting(drop_in, "After"), ["dogfs-servers.target", "modprobe@fuse.service"])
+        self.assertEqual(setting(drop_in, "After"),
+                         ["dogfs-servers.target", "modprobe@fuse.service"])
 
     def test_servers_do_not_wait_for_a_home_that_they_serve(self):
         (self.place / "fstab").write_text("a:1:/ /home fuse.dogfs hard 0 0\n")
