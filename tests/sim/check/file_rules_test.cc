@@ -206,6 +206,11 @@ TEST_CASE("a noncurrent version must keep its bytes, and a retained version must
     run.put(3, Ending::kUnknown);
   });
   check_forgery("fixed_version", [](ForgedJournal& run, bool faulty) {
+    forge_two_versions(run, false);
+    run.files.items[faulty ? 0 : 1].linked = true;
+    run.put(3, Ending::kUnknown);
+  });
+  check_forgery("fixed_version", [](ForgedJournal& run, bool faulty) {
     forge_two_versions(run, faulty);
     run.files.items.erase(run.files.items.begin());
     run.add({.action = Action::kDeleteVersion, .version = "1"});

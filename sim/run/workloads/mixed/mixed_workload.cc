@@ -40,15 +40,44 @@ std::vector<Mutant> mixed_mutants() {
       {"M3003", "a hard link changes a noncurrent version", rules, "mixed.mount_link"},
       {"M3004", "a hard link passes a quota", rules, "mixed.mount_link"},
       {"M3005", "PutObject resets the owner and the mode", rules, "mixed.s3_put"},
-      {"M3006", "stat reports the directory's policy", rules, "mixed_judged.stat_of_weak_file"},
+      {"M3006", "stat reports the directory's policy", rules, "mixed_judged.stat"},
       {"M3007", "a write in place keeps the ETag of a put", rules, "mixed_judged.etag"},
       {"M3401", "a write in place keeps the modification time", rules, "mixed.mount_write"},
       {"M3402", "the ETag of a written file ignores overwrites", rules, "mixed_judged.etag"},
   };
 }
 
-// About a third of the measured figures.
-std::vector<Floor> mixed_floors() { return {{"mixed_runs", 20}}; }
+// About a third of what seeds 1..100 reach.
+std::vector<Floor> mixed_floors() {
+  return {
+      {"mixed_runs", 20},
+      {"mixed_held_writes", 400},
+      {"mixed.mount_append", 250},
+      {"mixed.mount_copy_range", 300},
+      {"mixed.mount_link", 100},
+      {"mixed.native_append", 50},
+      {"mixed.native_restore", 80},
+      {"mixed.rest_rename", 150},
+      {"mixed.s3_multipart", 120},
+      {"mixed.s3_restore_version", 100},
+      {"mixed_judged.encryption", 1500},
+      {"mixed_judged.etag", 2500},
+      {"mixed_judged.fixed_version", 100'000},
+      {"mixed_judged.link", 100},
+      {"mixed_judged.one_version", 200},
+      {"mixed_judged.owner", 5000},
+      {"mixed_judged.policy_of_copy", 100},
+      {"mixed_judged.quota", 1000},
+      {"mixed_judged.quota_refusal", 500},
+      {"mixed_judged.races", 1500},
+      {"mixed_judged.reads", 5000},
+      {"mixed_judged.retention", 1400},
+      {"mixed_judged.stat", 1500},
+      {"mixed_judged.time", 5000},
+      {"mixed_judged.trash", 600},
+      {"mixed_judged.version_kept", 1400},
+  };
+}
 
 }  // namespace
 
