@@ -90,8 +90,11 @@ Response start_payload(Tables& tables, const EntryContext& entry, const InodeNam
   if (found.standing == FoundFile::Standing::kGone)
     return fail(Code::kNotFound, "file {} was removed or replaced", name.file.file);
   TRY_VOID(check_open_access(entry.asker, found.row, Access::kWrite, name.opening.path));
-  const InodeId directory = tables.has_admission() ? found.name.directory : InodeId();
+  InodeId directory = tables.has_admission() ? found.name.directory : InodeId();
   const LayoutInForce layout = layout_of_new_bytes(tables, directory, found.row, true);
+  for (const FileHandle link : found.row.posix.links)
+    if (layout.content_mode == ContentMode::kDedup && !volume_of(tables, directory))
+      directory = tables.file(link)->posix.place->directory;
   // The home of an upload decides whose blocks it may share, and the file may have left its home.
   const bool has_moved = layout.content_mode != ContentMode::kNone && directory != name.file.home;
   const Slot slot = slot_of(has_moved ? directory : name.file.file);
@@ -295,7 +298,7 @@ Response apply(Tables& tables, const EntryContext& entry, const StartUpload& ope
                                           .block_bytes = operation.block_bytes,
                                           .cell_bytes = operation.cell_bytes}));
   TRY_VOID(placement::check_fits(tables.map(), layout.policy));
-  const FileHandle file = tables.new_file(to.home(), to.name());
+  const FileHandle file = to.new_upload(tables);
   return open_upload(tables, entry, file, layout);
 }
 

@@ -3,6 +3,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/rules/blocks/known_blocks.h"
 #include "core/namespace/rules/encryption/rewrites.h"
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
@@ -75,6 +76,13 @@ std::string_view Destination::name() const {
   if (rewritten_) return visible_name(rewritten_->name);
   if (part_) return *part_;
   return key_ ? key_->names[key_->live - 1] : target_.name;
+}
+
+FileHandle Destination::new_upload(Tables& tables) const {
+  if (part_ && tables.has_admission() && layout().content_mode == ContentMode::kDedup &&
+      volume_of(tables, key_->deepest()) != volume_of(tables, home()))
+    return tables.new_file(key_->deepest(), key_->names[key_->live - 1]);
+  return tables.new_file(home(), name());
 }
 
 std::optional<Response> Destination::refusal() const {

@@ -38,6 +38,8 @@ class Destination {
   InodeId home() const { return key_ && !part_ ? key_->deepest() : target_.parent(); }
   // The name in that directory that leads to the file.
   std::string_view name() const;
+  // The row of an upload to here. Its home decides whose blocks it may share.
+  FileHandle new_upload(Tables& tables) const;
   bool keeps_versions() const { return key_ && key_->keeps_versions(); }
 
   // Where the attributes asked for come from. That decides whether the rights of a replaced file
