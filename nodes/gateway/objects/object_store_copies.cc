@@ -74,6 +74,8 @@ Task<Result<metadata::InodeAttributes>> rights_of_source(Client& client,
     co_return out;
   out.owner = found->status.owner;
   out.group = found->status.group;
+  // The copy is a regular file, which the mode 0777 of a link would open to everybody.
+  if (found->status.type != metadata::FileType::kRegular) co_return out;
   out.mode = static_cast<uint16_t>(found->status.mode);
   out.protection.acl = found->status.protection.acl;
   co_return out;

@@ -1,6 +1,8 @@
 """Files from before the policy: `--existing` encrypts them in place, and no move hides them."""
 
 import json
+import os
+import tempfile
 from typing import Any
 
 from s3_case import HOLD, texts_of, xml
@@ -29,6 +31,14 @@ class ExistingCase(EncryptionCase):
 
 
 class Existing(ExistingCase):
+    def test_an_encrypted_copy_of_a_link_lacks_its_mode(self) -> None:
+        with tempfile.TemporaryDirectory() as tree:
+            os.symlink("target", tree + "/link")
+            self.gateway.run("sync", "--links", tree, f"dogfs:{self.bucket}/tree")
+        self.assertEqual(self.stat("/tree/link")["mode"], "0777")
+        self.ask("PUT", "/copy", "", AES | {"x-amz-copy-source": self.bucket + "/tree/link"})
+        self.assertNotEqual(self.stat("/copy").get("mode"), "0777")
+
     def test_versions_keep_all_but_their_cipher(self) -> None:
         self.put("/a", "null version")
         self.set_versioning()
