@@ -461,7 +461,7 @@ constexpr Floor kMountFloors[] = {
     {"mount_locks_refused", 200},
     {"mount_locks_split", 500},
     {"mount_lock_journals", 1000},
-    {"mount_locks_regained", 5},
+    {"mount_locks_regained", 20},
     {"mount_locks_lost", 10},
     {"mount_holders_crashed", 20},
     {"mount_holders_evicted", 20},
