@@ -1,5 +1,6 @@
 // FileSystem: the requests on attributes and free space.
 
+#include "core/namespace/api/cluster_version.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 #include "nodes/transport/session.h"
@@ -76,13 +77,16 @@ Task<Attempt<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
   if (parts_.options.read_only) co_return refuse(EROFS);
   if (!inode->is_directory()) {
     // A file that is not open was named by a path, which another client may have given to a new
-    // file. After ESTALE the kernel looks that path up again. A truncation is worth a query first,
-    // since it would destroy bytes that the trash or other mounts still have.
+    // file. After ESTALE the kernel looks that path up again. A truncation would destroy bytes
+    // that the trash or other mounts still have, and an older cluster does not refuse it.
     const bool is_by_path = inode->status->type == metadata::FileType::kRegular &&
                             (!inode->open || inode->open->handles == 0);
-    if (is_by_path && change.reshape) CO_TRY_VOID(co_await calls_.inspect(inode));
+    if (is_by_path && change.reshape && parts_.cluster_version < metadata::kAdmissionVersion)
+      CO_TRY_VOID(co_await calls_.inspect(inode));
     if (is_by_path && inode->status->links == 0) co_return refuse(ESTALE);
-    CO_TRY_VOID(co_await writes_.commit_now(user, inode, std::move(change)));
+    const auto done = co_await writes_.commit_now(user, inode, std::move(change));
+    if (!done && done.error().is(metadata::Obstacle::kMissing)) co_return refuse(ESTALE);
+    CO_TRY_VOID(done);
     if (is_by_path && inode->status->links == 0) co_return refuse(ESTALE);
     co_return Attempt<>();
   }

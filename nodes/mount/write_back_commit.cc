@@ -152,7 +152,8 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   batch->waiting_since = std::min(batch->waiting_since, parts_.env.now());
   if (batch->is_fenced) co_return refuse(Obstacle::kClaimLost);
   if (batch->failure) co_return refuse(*batch->failure);
-  operation.writer = state->writer;
+  const bool is_by_path = batch->reshape && batch->closes && state->handles == 0;
+  operation.writer = is_by_path ? 0 : state->writer;
   std::vector<InodePointer> named{inode};
   if (batch->source) named.push_back(batch->source);
   const metadata::InodeStatus before = *inode->status;

@@ -28,6 +28,14 @@ class ChangesElsewhere(MountCase):
         (self.b / "f").write_text("edit")
         self.assertEqual((self.a / "snapshot").read_text(), "old\n")
 
+    def test_truncate_spares_a_file_that_was_replaced(self):
+        shell("echo old >f; echo new >t", self.a)
+        with open(self.a / "f") as old:
+            (self.b / "f").stat()
+            os.rename(self.a / "t", self.a / "f")
+            os.truncate(self.b / "f", 1)
+            self.assertEqual(((self.a / "f").read_text(), old.read()), ("n", "old\n"))
+
     def test_open_checks_the_new_mode(self):
         (self.a / "f").write_text("public")
         said = shell(f"{NOBODY} cat {self.b}/f; chmod 600 f; echo secret >f;"

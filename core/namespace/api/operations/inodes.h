@@ -231,7 +231,8 @@ struct WriteInode {
   // name in it changed then, which counts unless the directory has changed since.
   std::optional<WallTime> changed = {};
   // Where versions are kept, the first write of a writer makes a version, and its later writes
-  // replace that version. `closes` ends this, and begins the default retention.
+  // replace that version. `closes` ends this, and begins the default retention. A change of bytes
+  // that closes without a writer was asked by path, and gets kMissing if the file is removed.
   uint64_t writer = 0;
   bool closes = false;
   std::vector<FileHandle> guards = {};

@@ -131,6 +131,9 @@ class FileWrite {
         !MUTANT("M501"))
       return Obstacle::kClaimLost;
     if (found_.is_stale()) return Obstacle::kStale;
+    if (operation_.bytes && operation_.closes && operation_.writer == 0 &&
+        found_.standing != kNamed && tables_.has_admission())
+      return Obstacle::kMissing;
     if (was_rewritten(row_))
       return fail(Code::kPrecondition,
                   "{} was replaced by its encrypted copy while it was open; open it again",
