@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <span>
 
 #include "core/base/mutation.h"
 #include "core/encryption/data_keys.h"
@@ -244,18 +245,18 @@ Task<Result<void>> FileReader::deliver(Part& part) {
     if (part.reader) failed_ = part;
     co_return fail(part.bytes.error());
   }
-  std::vector<Buffer>& buffers = part.bytes->pieces;
+  Buffer local;
   if (part.extent) {
     series_.reached = part.stored.offset;
     if (part.reader->troubled() && places_->take_refresh_turn())
       path_.in_background(refresh(places_, spot_of(part)));
     if (part.extent->digest) CO_TRY_VOID(co_await check_digest(part));
   } else if (part.piece->is_hole) {
-    buffers.push_back(MutableBuffer::zeroed(part.stored.length).freeze());
+    local = MutableBuffer::zeroed(part.stored.length).freeze();
   } else {
-    buffers.push_back(part.piece->head.slice(part.stored.offset, part.stored.length));
+    local = part.piece->head.slice(part.stored.offset, part.stored.length);
   }
-  for (Buffer& stored : buffers) {
+  for (Buffer& stored : part.extent ? std::span(part.bytes->pieces) : std::span(&local, 1)) {
     CO_TRY(plain, decrypt(*part.piece, std::move(stored)));
     const size_t length = plain.size();
     if (length == 0) continue;
