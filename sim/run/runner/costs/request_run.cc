@@ -21,6 +21,8 @@ constexpr uint64_t kRequestSeed = 1;
 constexpr Duration kUntilServersRegister = 5s;
 constexpr Duration kIdleFor = 2s;
 constexpr Duration kUntilMessagesArrive = 20ms;
+// A round is so short that the heartbeats which happen to fall into it change its counts.
+constexpr size_t kCountedRounds = 3;
 
 // In the order of kWorkingParts.
 enum WorkingPart : uint8_t { kClientPart, kMetadataPart, kChunkPart };
@@ -89,20 +91,33 @@ class RequestRun {
       work_ = {};
       co_await desk.env.sleep(kIdleFor);
       const WorkByPart idle = std::exchange(work_, {});
-      const Instant begun = desk.env.now();
-      CO_TRY_VOID(co_await requests.repeat(kind));
-      co_await desk.env.sleep(kUntilMessagesArrive);
-      add_rows(kind, idle, std::chrono::duration<double>(desk.env.now() - begun) / kIdleFor);
+      std::vector<WorkByPart> rounds(kCountedRounds);
+      for (WorkByPart& round : rounds) {
+        const Instant begun = desk.env.now();
+        CO_TRY_VOID(co_await requests.repeat(kind));
+        co_await desk.env.sleep(kUntilMessagesArrive);
+        round = take_work(idle, std::chrono::duration<double>(desk.env.now() - begun) / kIdleFor);
+      }
+      add_rows(kind, std::move(rounds));
     }
     co_return Result<void>();
   }
 
-  void add_rows(const SingleRequests::Kind& kind, const WorkByPart& idle, double idle_share) {
+  WorkByPart take_work(const WorkByPart& idle, double idle_share) {
+    WorkByPart work = std::exchange(work_, {});
+    for (size_t part = 0; part < work.size(); ++part)
+      for (size_t i = 0; i < work[part].size(); ++i)
+        work[part][i] = std::max(work[part][i] - idle_share * idle[part][i], 0.0);
+    return work;
+  }
+
+  void add_rows(const SingleRequests::Kind& kind, std::vector<WorkByPart> rounds) {
     for (size_t part = 0; part < kWorkingParts.size(); ++part) {
       RequestRow row{.request = std::string(kind.name), .part = std::string(kWorkingParts[part])};
       for (size_t i = 0; i < row.work.size(); ++i) {
-        const double all = std::max(work_[part][i] - idle_share * idle[part][i], 0.0);
-        row.work[i] = std::round(10 * all / (kind.times * kind.mebibytes)) / 10;
+        std::ranges::sort(rounds, {}, [&](const WorkByPart& round) { return round[part][i]; });
+        const double median = rounds[rounds.size() / 2][part][i];
+        row.work[i] = std::round(10 * median / (kind.times * kind.mebibytes)) / 10;
       }
       rows_.push_back(std::move(row));
     }
