@@ -135,7 +135,8 @@ PendingPut::Attempt PendingPut::publish_upload(Publication& publication) {
   // The next put encrypts, so S3 clients must get an error after which they try again.
   if (const auto again = co_await must_encrypt_after_all(publication.target, made.error());
       !again || *again)
-    co_return fail(Code::kUnavailable, "nothing was stored: {}", made.error().message);
+    co_return fail(Code::kUnavailable, made.error(), "nothing was stored: {}",
+                   made.error().message);
   co_return fail(std::move(made).error());
 }
 
