@@ -24,6 +24,7 @@ constexpr uint32_t kDrillGroups = 4;
 constexpr uint32_t kDrillServers = 5;  // the root group keeps three of them
 constexpr uint32_t kFoldersMax = 200;
 constexpr Duration kCallerLimit = 4s;
+constexpr const char* kObjectPutWords = "a put of an object";
 constexpr Duration kLateBy = 500ms;  // a step that begins late still gets a chance
 constexpr Duration kHealthyFor = 1500ms;
 constexpr Duration kMeasuredFor = 4500ms;
@@ -233,7 +234,7 @@ class LostGroupDrill {
     // A crowd fills the room of the session in that group.
     const size_t puts = random_.chance(1, 2) ? limits::kClientRequestsMax + 2 : 1;
     for (size_t i = 0; i < puts; ++i) start_errand("a put", Errand::kInlinePut);
-    start_errand("a put of an object", Errand::kObjectPut);
+    start_errand(kObjectPutWords, Errand::kObjectPut);
     start_errand("a packed put", Errand::kPackedPut);
     start_errand("a listing of a folder", Errand::kListing);
     const std::string bucket = fmt::format("/{}", kFolderBucket);
@@ -252,10 +253,13 @@ class LostGroupDrill {
     const auto done = co_await std::move(work);
     const Duration waited = desk.env.now() - begun;
     ++stage_.tally()["drill_waiters_judged"];
-    if (!done && waited <= kCallerLimit + kLateBy &&
-        (nodes::lacks_group(done.error()) && done.error().group == lost_.value &&
-         done.error().message.contains(fmt::format("metadata group {}", lost_))))
-      co_return;
+    if (!done && waited <= kCallerLimit + kLateBy) {
+      const Error& error = done.error();
+      // An error of S3 has no reason, so only its words name the group.
+      const bool has_reason =
+          what == kObjectPutWords || (nodes::lacks_group(error) && error.group == lost_.value);
+      if (has_reason && error.message.contains(fmt::format("metadata group {}", lost_))) co_return;
+    }
     stage_.violations().add(Oracle::kLiveness,
                             "{} needs metadata group {}, and must fail within {} ms and name it; "
                             "after {} ms: {}",
