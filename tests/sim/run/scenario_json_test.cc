@@ -458,7 +458,7 @@ TEST_CASE("every member that the schema describes is read") {
   strike_out(mixed_with_moments(), schema, schema, left);
   // Mounts need the newest cluster version, which kWhole does not have.
   const json mounted = json::parse(R"({
-    "name": "mounts", "workload": [], "faults": [], "until": "70s",
+    "name": "mounts", "faults": [], "until": "70s",
     "cluster": {"metadata": 3, "chunk": 3, "policy": "rs-2-1", "claim_silence": "7s"},
     "mounts": {"clients": 3, "at_once": 5, "think": "70ms", "until": "17s", "timeout": "7s",
                "hard": true, "trash": true}})");

@@ -53,16 +53,12 @@ TEST_CASE("limits, the table and the page cover the clients of every workload") 
   for_each_load([](const char* member, auto) { check_outage_is_seen_by(member); });
 }
 
-TEST_CASE("a scenario that expects a loss passes with the clients of every workload") {
-  std::string loads;
-  for_each_load([&](const char* member, auto) {
-    loads += fmt::format(R"(, "{}": {{"clients": 1}})", member);
-  });
+TEST_CASE("a scenario that expects a loss does not wait for lost objects and records") {
   const auto scenario = parse_scenario(
       R"({"name": "loss", "cluster": {"metadata": 1, "chunk": 3, "policy": "rs-2-1"},
-          "faults": [{"at": "4s", "disk": {"node": "chunk:all", "fault": "lost"}}], "until": "5s",
-          "expect": {"durable": false})" +
-          loads + "}",
+          "appending": {"clients": 2}, "objects": {"clients": 2}, "reading": {"clients": 1},
+          "faults": [{"at": "5s", "disk": {"node": "chunk:all", "fault": "lost"}}], "until": "6s",
+          "expect": {"durable": false}})",
       "loss.json");
   REQUIRE(scenario.has_value());
   const RunResult result = run_scenario(*scenario, 1, {});
