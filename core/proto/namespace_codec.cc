@@ -51,11 +51,17 @@ struct Outcome<std::variant<Kinds...>> {
   void describe(auto& fields) { fields.one_of("answer", value); }
 };
 
+// A refusal without a reason has no such field, unless a reader would take a reason from its text.
+Refusal refusal_for(const Error& error) {
+  const bool is_plain =
+      error.is(Reason::kNone) && decode_error(error.code, error.message, 0).is(Reason::kNone);
+  return {error.code, error.message, is_plain ? 0 : encode_reason(error)};
+}
+
 template <class Value>
 std::string encode_outcome(const Result<Value>& outcome) {
   if (outcome) return WireWriter::bytes_of(Sent<Value>{*outcome});
-  const std::variant<Refusal> refusal =
-      Refusal{outcome.error().code, outcome.error().message, encode_reason(outcome.error())};
+  const std::variant<Refusal> refusal = refusal_for(outcome.error());
   return WireWriter::bytes_of(Sent<std::variant<Refusal>>{refusal});
 }
 

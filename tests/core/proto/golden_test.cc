@@ -108,6 +108,16 @@ TEST_CASE("answers to commands have the bytes that they always had, sent and kep
   const Response refused = fail(Code::kPrecondition, "why");
   golden.check("refused", proto::encode_response(refused));
   kept.check("refused", metadata::encode_response(refused));
+  for (const Reason reason : {Reason::kNone, Reason::kQuota}) {
+    const Response typed = fail(Code::kExists, reason, "/a is a directory");
+    const std::string name = fmt::format("refused.reason.{}", static_cast<int>(reason));
+    const std::string sent = proto::encode_response(typed);
+    const std::string stored = metadata::encode_response(typed, true);
+    golden.check(name, sent);
+    kept.check(name, stored);
+    CHECK(proto::decode_response(sent).value().error().is(reason));
+    CHECK(metadata::decode_response(stored).value().error().is(reason));
+  }
   golden.finish();
   kept.finish();
 }
