@@ -396,7 +396,7 @@ class Manual(unittest.TestCase):
         self.assertEqual([source for source in sources if source not in page], [])
 
     def test_the_picture_is_what_its_script_draws(self) -> None:
-        script = SOURCE / "tools/manual/picture.py"
+        script = SOURCE / "tools/manual/pictures/picture.py"
         drawn = subprocess.run([sys.executable, script], capture_output=True, check=True).stdout
         self.assertTrue(drawn == script.with_suffix(".svg").read_bytes(), f"run {script}")
 

@@ -307,8 +307,8 @@ class Package(unittest.TestCase):
         licences = (docs / "third-party-licences").read_text()
         self.assertIn("===== libcli11-dev", licences)
         self.assertNotIn("MISSING:", licences)
-        self.assertEqual({page.name for page in (docs / "manual").iterdir()},
-                         {page.name for page in [*MANUAL.glob("*.md"), *MANUAL.glob("*.svg")]})
+        self.assertEqual({page.name for page in (docs / "manual").rglob("*.*")},
+                         {page.name for page in [*MANUAL.rglob("*.md"), *MANUAL.rglob("*.svg")]})
         named = re.search(r"Manual: (\S+)", self.machine.run("dogfs", "--help"))
         self.assertTrue(self.machine.file(named.group(1)).is_file())
         version = run("dpkg-deb", "--field", self.package, "Version").strip()

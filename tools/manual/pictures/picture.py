@@ -1,6 +1,6 @@
 """Draws picture.svg for the README: the cluster and the failure of scenarios/quickstart.json.
 
-    python3 tools/manual/picture.py >tools/manual/picture.svg
+    python3 tools/manual/pictures/picture.py >tools/manual/pictures/picture.svg
 """
 
 import json
@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 WIDTH, HEIGHT = 900, 400
 GAP, SERVER_WIDTH = 8, 84
 INK, GREY, RED = "#1f2328", "#57606a", "#cf222e"
