@@ -1,7 +1,7 @@
 #pragma once
 // ThreadWork: what the calling thread has done so far, counted where the work happens. The
-// simulator holds these counts against ceilings (sim/run/runner/costs). No decision of a node depends on
-// them.
+// simulator holds these counts against ceilings (sim/run/runner/costs). No decision of a node
+// depends on them.
 
 #include <cstdint>
 

@@ -1,5 +1,6 @@
 #pragma once
 // A copy that moves its bytes, because the cluster refuses to share the source's blocks.
+// It runs on the client's thread, and the target appears only after the last byte is stored.
 
 #include "nodes/client/client.h"
 #include "nodes/client/open_file.h"

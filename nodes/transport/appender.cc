@@ -61,8 +61,8 @@ struct Appender::Attempt {
   const Buffer record;
   uint64_t request;
   const Instant deadline;
-  uint64_t first_tried = 0;                           // ordinal of a block
-  bool doubtful = false;                              // some attempt may have stored it
+  uint64_t first_tried = 0;  // ordinal of a block
+  bool doubtful = false;     // some attempt may have stored it
   Error trouble{Code::kUnavailable, "the chunk server was busy"};  // that the last try had
   std::optional<Result<Appended>> done;
   BlockId block{};  // that the last try went to

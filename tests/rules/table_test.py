@@ -113,13 +113,13 @@ class Table(unittest.TestCase):
 
     def test_a_tree_that_moves_in_part_stays_private(self):
         via = self.via
-        via.command("mkdir", "-p", "/home/tree")
-        via.rest("PUT", "/quota", {"path": "/home", "bytes": 100})
-        via.mounted("/home/tree").chmod(0o700)
+        via.command("mkdir", "-p", "/small/tree")
+        via.rest("PUT", "/quota", {"path": "/small", "bytes": 100})
+        via.mounted("/small/tree").chmod(0o700)
         for name in "linked", "single":
-            via.python.put("/home/tree/" + name, b"secret")
-        via.mounted("/home/link").hardlink_to(via.mounted("/home/tree/linked"))
-        self.assertRaisesRegex(Refused, "hard links", via.command, "mv", "/home/tree", "/tree")
+            via.python.put("/small/tree/" + name, b"secret")
+        via.mounted("/small/link").hardlink_to(via.mounted("/small/tree/linked"))
+        self.assertRaisesRegex(Refused, "hard links", via.command, "mv", "/small/tree", "/tree")
         self.assertEqual(via.mounted("/tree").stat().st_mode, 0o40700)
 
     def cross(self, setting):

@@ -98,8 +98,9 @@ Result<void> check_request_work(Output& output, bool table) {
                                     beside_ceilings(row.work, most)));
   }
   if (above == 0) return {};
-  output.note(fmt::format("{} of {} rows exceed a ceiling of sim/run/runner/costs/request_ceilings.txt",
-                          above, counted.size()));
+  output.note(
+      fmt::format("{} of {} rows exceed a ceiling of sim/run/runner/costs/request_ceilings.txt",
+                  above, counted.size()));
   output.set_exit_code(kFailed);
   return {};
 }
@@ -139,8 +140,9 @@ Result<void> check_costs(Output& output, const CostsRequest& request) {
   for (const sim::CostRow& row : ceilings)
     above += report_costs(output, row, by_groups.at(row.groups), request.table) ? 0 : 1;
   if (above == 0) return {};
-  output.note(fmt::format("{} of {} rows fail or exceed a ceiling of sim/run/runner/costs/ceilings.txt",
-                          above, ceilings.size()));
+  output.note(
+      fmt::format("{} of {} rows fail or exceed a ceiling of sim/run/runner/costs/ceilings.txt",
+                  above, ceilings.size()));
   output.set_exit_code(kFailed);
   return {};
 }

@@ -1,6 +1,7 @@
 #pragma once
 // StagedFaults: makes the faults of a scenario happen to real servers when their time has come, and
-// ends them: what sim/run/faults/injector.h is to simulated ones. Roles are looked up at that moment.
+// ends them: what sim/run/faults/injector.h is to simulated ones. Roles are looked up at that
+// moment.
 
 #include <functional>
 #include <list>

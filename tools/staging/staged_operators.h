@@ -1,7 +1,7 @@
 #pragma once
-// StagedOperators: the persons of a scenario who run the servers (sim/run/workloads/operators/group_operator.h,
-// server_operator.h), with real ones: they move leadership and members, split the metadata, and
-// have chunk servers emptied, while clients work.
+// StagedOperators: the persons of a scenario who run the servers
+// (sim/run/workloads/operators/group_operator.h, server_operator.h), with real ones: they move
+// leadership and members, split the metadata, and have chunk servers emptied, while clients work.
 
 #include <set>
 #include <string>

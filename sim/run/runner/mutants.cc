@@ -81,15 +81,6 @@ std::vector<Mutant> later_mutants() {
        {Oracle::kLogMatching, Oracle::kCommittedLedger},
        "snapshots_restored"},
       {"M34", "a client asks a leader of long ago for ever", {Oracle::kLiveness}, "partition"},
-      {"M3300",
-       "a caller keeps a relay that refuses connections",
-       {Oracle::kService},
-       "faults_of_relays"},
-      {"M3301",
-       "a caller keeps a relay that is unresponsive",
-       {Oracle::kService},
-       "faults_of_relays"},
-      {"M461", "no request goes through a relay", {Oracle::kService}, "requests_relayed"},
       {"M36",
        "an append is acknowledged when its primary alone has it",
        {Oracle::kDurability, Oracle::kLinearizability},
@@ -599,9 +590,24 @@ std::vector<Mutant> capability_mutants() {
   };
 }
 
+std::vector<Mutant> relay_mutants() {
+  return {
+      {"M3300",
+       "a caller keeps a relay that refuses connections",
+       {Oracle::kService},
+       "faults_of_relays"},
+      {"M3301",
+       "a caller keeps a relay that is unresponsive",
+       {Oracle::kService},
+       "faults_of_relays"},
+      {"M461", "no request goes through a relay", {Oracle::kService}, "requests_relayed"},
+  };
+}
+
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : relay_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : repair_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : storage_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : gateway_mutants()) all.push_back(mutant);

@@ -253,9 +253,8 @@ TEST_CASE("a mistake is refused with the place and what was expected") {
            "rs-10-4");
   CHECK_EQ(complaint(R"(["1B", "4MiB"])", R"(["4MiB", "1B"])"),
            "x.json: $.workload[0].size: expected the least size first, found a greater one first");
-  CHECK_EQ(
-      complaint(R"("at": "11s", )", ""),
-      R"(x.json: $.faults[5]: expected a member "at", found {"for":"1s","pause":"meta-5"} without it)");
+  CHECK_EQ(complaint(R"("at": "11s", )", ""), R"(x.json: $.faults[5]: expected a member "at", )"
+                                              R"(found {"for":"1s","pause":"meta-5"} without it)");
   CHECK(complaint(R"("kill")", R"("murder")").find("$.faults[3]: expected at, and one of kill") !=
         std::string::npos);
   CHECK(placed_complaint(R"("seed": 7)", R"("seed": "7")")

@@ -489,7 +489,7 @@ WorkloadKind mount_workload() {
           .redraw = draw_mounts,
           .floors = {std::begin(kMountFloors), std::end(kMountFloors)},
           .ceilings = {{"mount_rooms_undecided", 10}},
-          .mutants = {mount_mutants()}};
+          .mutants = {mount_mutants(), claim_mutants()}};
 }
 
 }  // namespace dogfs::sim

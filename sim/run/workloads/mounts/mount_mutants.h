@@ -60,6 +60,12 @@ inline std::vector<Mutant> mount_mutants() {
        "mount_diaries_followed"},
       {"M3503", "lseek takes mapped bytes for a hole", model, "mount_mapped_writes"},
       {"M3504", "the close of a duplicate ends a version", model, "mount_saves_counted"},
+  };
+}
+
+inline std::vector<Mutant> claim_mutants() {
+  const std::vector<Oracle> model = {Oracle::kPosixModel};
+  return {
       {"M3600", "the next holder of a lock sees a stale journal", model, "mount_lock_journals"},
       {"M3601", "the holder of a lock is not fenced after a crash", model, "mount_locks"},
       {"M3602", "a lock that is split loses its upper part", model, "mount_locks_split"},
