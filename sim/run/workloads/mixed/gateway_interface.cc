@@ -21,7 +21,8 @@ Ending ending_of_answer(const nodes::S3Answer& answer) {
   if (answer.status == 507 || answer.body.contains("<Code>QuotaExceeded"))
     return lack_of_space(answer.body) == model::Status::kQuotaExceeded ? Ending::kOverQuota
                                                                        : Ending::kUnknown;
-  if (answer.body.contains("<Code>RequestTimeTooSkewed")) return Ending::kFailed;
+  // S3 and REST both say so when a fault has moved a clock.
+  if (answer.body.contains("correct the clock of the client")) return Ending::kFailed;
   if (answer.status >= 500 || answer.body.contains("<Code>RequestTimeout") ||
       answer.body.contains("<Code>IncompleteBody") ||
       answer.body.contains("<Code>ConditionalRequestConflict"))
