@@ -142,7 +142,8 @@ class Databases(MountCase):
         """Gives the ids of the committed transactions."""
         def await_commits():
             for writer, goal in [(one, len(one.committed()) + 2) for one in writers]:
-                eventually(lambda: meanwhile() or len(writer.committed()) >= goal, "commits")
+                eventually(lambda one=writer, goal=goal:
+                           meanwhile() or len(one.committed()) >= goal, "commits")
             time.sleep(random.uniform(0, PAUSE))
 
         for turn in range(KILLS):
@@ -203,7 +204,8 @@ class Databases(MountCase):
         self.addCleanup(postgres.stop, signal.SIGQUIT)
         eventually(lambda: postgres.ask("select 1"), "the start of PostgreSQL")
         self.assertEqual(postgres.ask(f"create tablespace mounted location '{self.a}';"
-                                      f"set default_tablespace = mounted; {TABLES} {AGREEING}"), [60])
+                                      f"set default_tablespace = mounted; {TABLES} {AGREEING}"),
+                         [60])
         backend = FORK.RawValue("i")
         writer = self.writer("postgres-writer", postgres.session, backend)
 

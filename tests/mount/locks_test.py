@@ -6,6 +6,7 @@
 import contextlib
 import errno
 import fcntl
+import functools
 import mmap
 import os
 import signal
@@ -196,7 +197,7 @@ class Fences(LockCase):
             holder, successor = self.open(place / name), self.open(self.b / name)
             self.assertTrue(lock(holder))
             mount.signal(signal.SIGKILL)
-            eventually(lambda: lock(successor), f"the end of the {name} lock")
+            eventually(functools.partial(lock, successor), f"the end of the {name} lock")
             (self.b / "result").write_text("new")
             self.assert_errno(errno.EIO, (place / "result").write_text, "old")
             self.assert_errno(errno.EIO, (place / "result").unlink)
@@ -219,7 +220,7 @@ class Fences(LockCase):
             pages = {user: self.map(mount.directory / name, user) for user in users}
             pages[0][:3] = b"old"
             mount.signal(signal.SIGKILL)
-            eventually(lambda: try_lock(successor), "the end of the lock")
+            eventually(functools.partial(try_lock, successor), "the end of the lock")
             self.assert_errno(errno.EIO, fcntl.flock, holder, fcntl.LOCK_UN)
             self.assert_errno(errno.EIO, pages[2002].flush)
             pages[2002][3:] = b"!"

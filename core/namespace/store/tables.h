@@ -299,6 +299,12 @@ class Tables {
   static Tables view_over(const Tables& own, uint64_t clock);
   // Of a view: the tables of its own group. Otherwise these.
   const Tables& local() const { return own_ != nullptr ? *own_ : *this; }
+  // What this group holds, also in a view. These reads wait for no transaction.
+  bool owns_slot(Slot slot) const { return local().group_.slots.contains(slot); }
+  uint32_t last_own_slot() const { return local().group_.slots.last; }
+  const std::map<ClientId, SessionRow>& own_sessions() const { return local().sessions_; }
+  const std::map<FileHandle, OpenUpload>& own_leases() const { return local().uploads_; }
+  const auto& own_rows() const { return local().rows(); }
 
   // No guard hears of the reads from here on.
   const SharedDirectory* shared(InodeId directory) const;

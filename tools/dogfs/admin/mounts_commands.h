@@ -1,5 +1,6 @@
 #pragma once
-// `dogfs admin mounts`, `locks`, `leases` and `evict`.
+// `dogfs admin mounts`, `locks`, `leases` and `evict` (tools/manual/locks.md).
+// They print the rows that the REST API gives.
 
 namespace CLI {
 class App;

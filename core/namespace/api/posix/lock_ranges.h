@@ -1,5 +1,6 @@
 #pragma once
-// The arithmetic of a file's locks, which the state machine and the mounts share. Pure.
+// The arithmetic of a file's locks, which the state machine and the mounts share.
+// A range includes its last byte. Pure.
 
 #include <optional>
 #include <vector>

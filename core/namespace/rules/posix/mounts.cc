@@ -12,7 +12,7 @@ namespace dogfs::metadata {
 namespace {
 
 bool is_evicted_session(const Tables& tables, ClientId client) {
-  const auto& sessions = tables.local().sessions();
+  const auto& sessions = tables.own_sessions();
   const auto found = sessions.find(client);
   return found != sessions.end() && found->second.evicted;
 }
@@ -35,7 +35,7 @@ void read_subject_of(const Tables& tables, const Change& change) {
 template <class Change>
 std::optional<InodeChanged> check_guards(const Tables& tables, const EntryContext& entry,
                                          const Change& change) {
-  if (!change.guards.empty() && tables.partitioned()) read_subject_of(tables, change);
+  if (!change.guards.empty()) read_subject_of(tables, change);
   for (const FileHandle guard : change.guards) {
     const auto row = tables.file(guard);
     if (!row || row->lease() != LeaseKind::kClaim || row->client != entry.client)
@@ -54,7 +54,7 @@ Result<Slot> administered_slot(const Asker* asker, uint32_t slot) {
 
 // A listing is for display, so it does not wait for the transactions that lock these rows.
 FileRow row_for_display(const Tables& tables, FileHandle file) {
-  const auto bytes = tables.rows().find(key::file(file));
+  const auto bytes = tables.own_rows().find(key::file(file));
   return bytes ? *decode<FileRow>(*bytes) : FileRow();
 }
 
@@ -114,7 +114,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AnnounceMount& o
 
 Response apply(Tables& tables, const EntryContext& entry, const EvictMount& operation) {
   TRY(slot, administered_slot(entry.asker, operation.first_slot));
-  if (!tables.group().slots.contains(slot)) return Elsewhere{.slot = slot.value, .directory = {}};
+  if (!tables.owns_slot(slot)) return Elsewhere{.slot = slot.value, .directory = {}};
   if (auto session = tables.session(operation.mount)) {
     session->evicted = true;
     tables.put(operation.mount, *session);
@@ -125,8 +125,9 @@ Response apply(Tables& tables, const EntryContext& entry, const EvictMount& oper
 Response apply(Tables& tables, const EntryContext& entry, const RevokeClaim& operation) {
   const auto row = tables.file(operation.claim);
   if (!row || row->lease() != LeaseKind::kClaim) return Done{};
-  const auto owner = tables.local().session(row->client);
-  if (!owner || (!owner->evicted && owner->holder != entry.holder))
+  const auto owner = tables.own_sessions().find(row->client);
+  if (owner == tables.own_sessions().end() ||
+      (!owner->second.evicted && owner->second.holder != entry.holder))
     return fail(Code::kDenied, "claim {} belongs to another mount, which is not evicted",
                 operation.claim.file);
   drop_file(tables, entry, slot_of(operation.claim.home), operation.claim);
@@ -137,19 +138,18 @@ Result<LeaseListing> list_leases(const Tables& tables, const Asker* asker,
                                  const LeasesQuery& query) {
   TRY(slot, administered_slot(asker, query.first_slot));
   std::ignore = tables.slot(slot);  // sends the query to that slot's group
-  const Tables& own = tables.local();
-  if (!own.group().slots.contains(slot))
+  if (!tables.owns_slot(slot))
     return fail(Code::kUnavailable, "the metadata groups are being split; try again");
-  LeaseListing out{.last_slot = own.group().slots.last};
-  for (auto at = own.sessions().upper_bound(query.after_mount);
-       !slot && at != own.sessions().end() && out.mounts.size() < kLeasesPerPage; ++at)
+  LeaseListing out{.last_slot = tables.last_own_slot()};
+  for (auto at = tables.own_sessions().upper_bound(query.after_mount);
+       !slot && at != tables.own_sessions().end() && out.mounts.size() < kLeasesPerPage; ++at)
     if (const auto& mount = at->second.mount)
       out.mounts.push_back(
           {at->first, mount->description, mount->user, mount->heard, at->second.evicted});
-  for (auto at = own.uploads().upper_bound(query.after);
-       at != own.uploads().end() && out.leases.size() < kLeasesPerPage; ++at)
-    if (own.owns(at->first.file))
-      out.leases.push_back(listed_lease(own, at->first, at->second.kind));
+  for (auto at = tables.own_leases().upper_bound(query.after);
+       at != tables.own_leases().end() && out.leases.size() < kLeasesPerPage; ++at)
+    if (tables.owns_slot(slot_of(at->first.file)))
+      out.leases.push_back(listed_lease(tables, at->first, at->second.kind));
   out.more = std::max(out.mounts.size(), out.leases.size()) == kLeasesPerPage;
   return out;
 }
