@@ -112,6 +112,13 @@ ClusterShape draw_roomy_cluster(Random random) {
   return shape;
 }
 
+// Some files of the mixed workload survive only one lost server, so nobody could serve them.
+bool troubles_two_chunk_servers(const Scenario& scenario) {
+  return std::ranges::count_if(scenario.faults, [](const Fault& fault) {
+           return fault.victim.starts_with("chunk") || fault.peer.starts_with("chunk");
+         }) > 1;
+}
+
 // A client has 150 operations or more in each window, so chance moves its share by a tenth at most.
 // It thinks so briefly that 100 ms more for each operation take more than half of its rate.
 void draw_steady_clients(Random random, Scenario& scenario) {
@@ -129,7 +136,7 @@ void draw_steady_clients(Random random, Scenario& scenario) {
     scenario.objects = {.clients = 2, .steady = true, .think = 40ms, .until = scenario.until};
   else if (random.chance(1, 4))
     scenario.appending = {.clients = 1, .think = 40ms, .until = scenario.until};
-  else if (random.chance(1, 3))
+  else if (random.chance(1, 3) && !troubles_two_chunk_servers(scenario))
     scenario.mixed = {.clients = 1, .think = 80ms, .until = scenario.until};
 }
 
