@@ -1,7 +1,7 @@
 #pragma once
 // MeasuredKernel: a Kernel that reports the system calls of its programs to the run's OperationLog.
 // Calls that the mount answers from memory show no service of the cluster, and are left out. So are
-// locks, which wait for other programs. Written bytes count as a change when they are synced.
+// locks that wait for other programs. Written bytes count as a change when they are synced.
 
 #include <cstdint>
 #include <map>
@@ -66,6 +66,28 @@ class MeasuredKernel final : public Kernel {
     known(file).is_dirty = true;
     return measure("mount_write", false, "write " + known(file).name,
                    Kernel::write(file, offset, bytes));
+  }
+  SystemCall<std::string> send_file(Descriptor file, uint64_t offset, uint64_t length) {
+    return measure("mount_read", false, "send " + known(file).name,
+                   Kernel::send_file(file, offset, length));
+  }
+  SystemCall<uint64_t> seek(Descriptor file, uint64_t offset, bool to_data) {
+    return measure("mount_other", false, "seek in " + known(file).name,
+                   Kernel::seek(file, offset, to_data));
+  }
+  SystemCall<> punch_hole(Descriptor file, metadata::FileRange range) {
+    return measure("mount_write", true, "punch a hole in " + known(file).name,
+                   Kernel::punch_hole(file, range));
+  }
+  SystemCall<uint64_t> copy_range(Descriptor from, uint64_t from_offset, Descriptor to,
+                                  metadata::FileRange range) {
+    return measure("mount_write", true, "copy into " + known(to).name,
+                   Kernel::copy_range(from, from_offset, to, range));
+  }
+  SystemCall<> lock(Descriptor file, metadata::FileLock wanted, Duration patience) {
+    if (patience > 0s) return Kernel::lock(file, wanted, patience);
+    return measure("mount_other", false, "change a lock of " + known(file).name,
+                   Kernel::lock(file, wanted, patience));
   }
   SystemCall<> sync(Descriptor file) { return commit("fsync ", file, Kernel::sync(file)); }
   SystemCall<> flush(Descriptor file) { return commit("close ", file, Kernel::flush(file)); }
