@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/base/buffer.h"
 #include "core/base/random.h"
@@ -116,6 +118,7 @@ class MountRecord {
   OperationLog* operations = nullptr;
   std::string visitor;  // the name of its machine
   Tally tally;
+  std::set<std::pair<uint64_t, uint64_t>> failed_closes;  // mounts and nodes, until an fsync
   std::deque<Table> tables;
   std::deque<Copy> copies;
   std::deque<Log> journals;

@@ -79,8 +79,13 @@ SystemCall<Descriptor> Programs::open(Place place, mount::OpenMode mode, bool cr
 SystemCall<> Programs::with_file(Place place, mount::OpenMode mode, bool creates, FileWork work) {
   const Instant opening = record_.now();
   CO_TRY(file, co_await open(std::move(place), mode, creates));
+  // However long ago a write was lost, the next fsync reports it. That is not this program's error.
+  const std::pair<uint64_t, uint64_t> here{traits_.mount, file.node->number};
+  if (mode.writes && record_.failed_closes.contains(here) && co_await kernel_.sync(file))
+    record_.failed_closes.erase(here);
   const auto worked = co_await work(file, opening);
   const auto closed = co_await kernel_.close(file);
+  if (!closed) record_.failed_closes.insert(here);
   if (worked && closed) confirm();
   unconfirmed_.clear();
   co_return worked ? closed : worked;

@@ -170,7 +170,8 @@ class SoleWriter {
     // The cluster ends the version of a writer that it has not heard for so long.
     if (record_.now() - began_ > scenario_.cluster.claim_silence / 2) co_return mount::Outcome<>();
     const metadata::ObjectsQuery query{{place_.bucket}, {.prefix = place_.name}, true};
-    const auto listed = co_await client_.put_parts().session.query_for<metadata::KeyListing>(query);
+    nodes::Session session = nodes::Session::for_nobody(client_.put_parts().session);
+    const auto listed = co_await session.query_for<metadata::KeyListing>(query);
     if (!listed) co_return mount::Outcome<>();
     std::vector<uint64_t> kept;
     for (const auto& version : listed->value.objects) kept.insert(kept.begin(), version.length);
