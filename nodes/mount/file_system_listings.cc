@@ -27,17 +27,17 @@ struct FileSystem::Listing {
   struct Page {
     std::string after;  // its names follow this name, up to and including `last`
     std::string last;
-    std::vector<uint64_t> hashes = {};
+    std::vector<uint64_t> hashes;
   };
 
   InodePointer directory;
-  std::map<uint64_t, Page> pages = {};  // by the index of their first entry
-  uint64_t count = 0;                   // of the entries of all pages
-  std::string last = {};
+  std::map<uint64_t, Page> pages;  // by the index of their first entry
+  uint64_t count = 0;              // of the entries of all pages
+  std::string last;
   bool has_more = true;
 
-  uint64_t first = 0;                                            // of the page that is held
-  std::vector<std::optional<metadata::ListEntry>> entries = {};  // absent: removed since
+  uint64_t first = 0;                                       // of the page that is held
+  std::vector<std::optional<metadata::ListEntry>> entries;  // absent: removed since
   Asked asked = {};
 
   bool holds(uint64_t index) const { return index >= first && index - first < entries.size(); }

@@ -65,7 +65,7 @@ Objects draw_objects(Random random) {
   load.keys = static_cast<uint32_t>(random.between(2, 7));
   load.size_max = uint64_t{1} << random.between(8, 18);
   load.parts = random.chance(1, 6);
-  load.think = std::chrono::milliseconds(25 * load.clients + random.below(50));
+  load.think = std::chrono::milliseconds(uint64_t{25} * load.clients + random.below(50));
   load.until = kFaultsUntil + 2s;
   return load;
 }
