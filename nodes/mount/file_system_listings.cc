@@ -63,8 +63,8 @@ Task<Attempt<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_
                                 listing->count == 0 ? kFirstPageEntries : limits::kListPageMax));
     listing->has_more = found.more && !found.entries.empty();
     if (found.entries.empty()) break;
-    Listing::Page& page =
-        listing->pages[listing->count] = {listing->last, found.entries.back().name};
+    Listing::Page& page = listing->pages[listing->count] = {.after = listing->last,
+                                                            .last = found.entries.back().name};
     listing->last = page.last;
     listing->entries.clear();
     for (metadata::ListEntry& entry : found.entries) {
