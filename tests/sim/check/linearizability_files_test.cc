@@ -279,7 +279,7 @@ TEST_CASE("changes of a file are counted, and start anew with another file") {
     forged.rename("/a", "/c", 7);
     forged.stat("/c", 40, {InodeId(1), changes}, 7).marks.mode = mode;
     forged.put_made("/c", 5, 3, 8);
-    forged.stat("/c", 5, {InodeId(2), 0}, 8);
+    forged.stat("/c", 5, {InodeId(2), 0}, 8).marks.mode = 0600;
     return linearizability_breaches(forged);
   };
   CHECK_EQ(told(3, 0600), 0);
