@@ -67,7 +67,7 @@ TEST_CASE("no command takes a place on another machine for a path") {
       words.push_back(place);
       habits.says(words, 2, place);
     }
-  habits.says({"sync", "dogfs:/tree", "~/tree"}, 2, "$HOME");
+  habits.says({"sync", "dogfs:/tree", "~/tree"}, 2, "write the path in full");
   habits.says({"sync", "dogfs:/tree", "-"}, 2, "name a directory");
   habits.says({"mkdir", "/nas:a", "backup-12:30"}, 0);
   habits.says({"get", "-r", "nas:a", habits.local("nas:a")}, 0);

@@ -81,7 +81,7 @@ TEST_CASE("a value with quotes, a comment or a stray character is refused with t
            {chunk, "DOGFS_ZONE=\"a\"", "begins and ends with quotes"},
            {chunk, "DOGFS_ZONE=a # first rack", "has a comment in it"},
            {chunk, "DOGFS_ADVERTISE=a,b:7000", "DOGFS_ADVERTISE is a list"},
-           {chunk_flags({}), "DOGFS_DATA=~/data", "the shell has not expanded"},
+           {chunk_flags({}), "DOGFS_DATA=~/data", "no shell has expanded"},
            {chunk_flags({"--data", data + "\r"}), "", "invisible character in it, \\r"},
            {chunk_flags({"--data", data + " "}), "", "ends with a blank"},
            {chunk_flags({"--data", data, "--zone", "a\r"}), "", "invisible character in it, \\r"},

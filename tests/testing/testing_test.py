@@ -23,7 +23,7 @@ PROJECT = """
 cmake_minimum_required(VERSION 3.25)
 project(small NONE)
 enable_testing()
-foreach(target dogfs dogfs-sim dogfs-bench dogfs_example_blocking dogfs_capability_probe
+foreach(target dogfs dogfs-sim dogfs-bench dogfs_example_blocking dogfs_capability_probe libdogfs
                process_test unit_test)
   add_custom_target(${target})
 endforeach()

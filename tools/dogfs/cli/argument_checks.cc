@@ -57,7 +57,7 @@ Result<void> check_on_this_machine(const std::string& path) {
   const bool is_url = first.ends_with(':') && path.substr(first.size()).starts_with("//");
   if (std::error_code error; !is_url && std::filesystem::exists(first, error)) return {};
   if (first == "~")
-    return fail(Code::kInvalid, "the shell has not expanded the ~ in {}; write $HOME instead",
+    return fail(Code::kInvalid, "no shell has expanded the ~ in {}; write the path in full",
                 metadata::shown(path));
   return fail(Code::kInvalid,
               "{} looks like a URL or HOST:PATH, but a local path is needed here. If it is a local "
