@@ -13,6 +13,7 @@
 
 #include "core/base/buffer.h"
 #include "core/base/random.h"
+#include "core/namespace/api/operations/inodes.h"
 #include "nodes/mount/requests.h"
 #include "sim/check/floors.h"
 #include "sim/check/posix/acl_model.h"
