@@ -9,7 +9,8 @@ import sys
 import unittest
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/manual"))
+GENERATOR = "tools/manual/generator"
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / GENERATOR))
 import reference  # noqa: E402
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
@@ -39,7 +40,7 @@ class Reference(unittest.TestCase):
             "page", "program", n=0, lineterm=""))
         if difference:
             self.fail(f"{difference}\n{reference.PAGE.name} is stale; regenerate it with: "
-                      f"python3 tools/manual/reference.py {PROGRAM}")
+                      f"python3 tools/manual/generator/reference.py {PROGRAM}")
 
     def test_wrapped_help_is_split_into_columns(self):
         self.assertEqual(reference.parse_help(HELP), ("Run a server", [
