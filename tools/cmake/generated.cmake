@@ -51,8 +51,8 @@ endfunction()
 
 # Messages of these are described by the types that carry them (core/proto/wire_writer.h). Only tests
 # need what protoc makes of them: the library proto_described.
-set(DOGFS_DESCRIBED core/proto/namespace.proto core/proto/namespace_replies.proto
-                    core/proto/namespace_queries.proto core/proto/protection.proto)
+file(GLOB DOGFS_DESCRIBED CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
+     ${PROJECT_SOURCE_DIR}/core/proto/namespace*.proto ${PROJECT_SOURCE_DIR}/core/proto/protection.proto)
 
 # dogfs_protocol: a library with the other *.proto files of the folder compiled in.
 function(dogfs_protocol name folder)

@@ -46,8 +46,9 @@ std::vector<SchemaField> schema_fields(std::string_view name) {
       out.push_back(*std::move(field));
     }
   }
-  if (name == "namespace")  // one schema in four files
-    for (const char* part : {"namespace_replies", "namespace_queries", "protection"})
+  if (name == "namespace")  // one schema in several files
+    for (const char* part :
+         {"namespace_operations", "namespace_replies", "namespace_queries", "protection"})
       std::ranges::move(schema_fields(part), std::back_inserter(out));
   return out;
 }
