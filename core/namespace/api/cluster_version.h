@@ -42,6 +42,9 @@ namespace dogfs::metadata {
 //      slow chunk servers are marked
 //  15  mounts: files that are written in place, links, special files, claims and locks
 //  16  one set of rules admits bytes and names into a directory
+//  17  stored data is rewritten; replicas stand in while servers are down; a reserve of disk space;
+//      ages are counted by a trusted clock
+//  18  snapshots of directories, their schedules, and records of backups
 
 // From this one on an acknowledgement of deleted shards names their generation.
 inline constexpr uint32_t kGenerationsDeletedVersion = 3;
@@ -111,6 +114,12 @@ inline constexpr uint32_t kRegainedLocksVersion = 16;
 
 // From this version on, a stored refusal includes its reason.
 inline constexpr uint32_t kStoredReasonsVersion = 16;
+
+// From this version on, stored data is rewritten, and space, memory and time are guarded.
+inline constexpr uint32_t kAgingVersion = 17;
+
+// From this version on, directories have snapshots.
+inline constexpr uint32_t kSnapshotsVersion = 18;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();
