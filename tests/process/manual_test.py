@@ -36,7 +36,7 @@ from patience import PATIENCE  # noqa: E402
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
-PAGES = [SOURCE / "README.md", *sorted((SOURCE / "tools/manual").glob("*.md"))]
+PAGES = [SOURCE / "README.md", *sorted((SOURCE / "tools/manual").rglob("*.md"))]
 
 # Blocks without commands.
 SHOWN = {"text", "c", "cpp", "python", "cmake", "json", "ini", "nginx"}
@@ -378,7 +378,7 @@ class Manual(unittest.TestCase):
 
     def test_links_lead_to_files_and_the_index_has_every_page(self) -> None:
         index = SOURCE / "tools/manual/README.md"
-        manual = set(index.parent.glob("*.md"))
+        manual = set(index.parent.rglob("*.md"))
         linked = {page: {(page.parent / target).resolve() for target in
                          re.findall(r"\]\((?!https?:)([^)#]+)", running_text(page))}
                   for page in {*manual, SOURCE / "README.md"}}
