@@ -171,11 +171,12 @@ Task<Result<void>> MetadataNode::live() {
   CO_TRY_VOID(co_await check_not_lost());
   CO_TRY_VOID(
       co_await trust_->establish({.node = options_.raft.node, .name = self().name}, seeds()));
-  state_.emplace(options_.rows_read, newest_version());
+  state_.emplace(options_.rows_read, newest_version(), options_.rows_per_turn);
   RaftServerOptions raft_options = options_.raft;
   raft_options.seeds = seeds();
   raft_options.make_state = [this] {
-    return std::make_unique<MetadataState>(options_.rows_read, newest_version());
+    return std::make_unique<MetadataState>(options_.rows_read, newest_version(),
+                                           options_.rows_per_turn);
   };
   auto raft = co_await RaftServer::open(env_, std::move(raft_options), *state_);
   if (!raft) co_return fail(raft.error());

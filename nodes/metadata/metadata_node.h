@@ -57,7 +57,8 @@ struct MetadataNodeOptions {
   TrustOptions trust;
   Duration report_every = std::chrono::hours(6);  // that chunk servers tell of all their shards
   MasterKeySource master_key;
-  uint64_t* rows_read = nullptr;  // if given, counts the rows that all groups of this server read
+  uint64_t rows_per_turn = metadata::kRowsPerTurn;  // of background work
+  RowCounts* rows_read = nullptr;            // if given, counts the rows that this server reads
   uint64_t* refused_for_overload = nullptr;  // likewise, those refusals
 };
 

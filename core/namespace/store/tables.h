@@ -26,6 +26,7 @@
 #include "core/namespace/store/groups/change_journal.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/row_guard.h"
+#include "core/namespace/store/row_listener.h"
 #include "core/namespace/store/schema.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/placement.h"
@@ -157,6 +158,10 @@ class Tables {
   const BTreeView& rows() const { return rows_; }
   // As BTree::count_reads(). Views over these tables count there, too.
   void count_reads(uint64_t* counter) { rows_.count_reads(counter); }
+  // The list is null or outlives these tables. Returns whether it was in use already.
+  bool tell(const RowListeners* listeners) {
+    return std::exchange(listeners_, listeners) == listeners;
+  }
   const Counters& counters() const { return counters_; }
   // Keys of the outbox rows that RemoveStep works on, and of those of garbage per slot.
   const std::set<std::string>& removals() const { return backlog(removals_); }
@@ -464,6 +469,7 @@ class Tables {
   uint64_t row_bytes_ = 0;
   std::optional<BTreeView> split_off_;
   const Tables* own_ = nullptr;  // of a view
+  const RowListeners* listeners_ = nullptr;
   mutable RowGuard* guard_ = nullptr;
 };
 

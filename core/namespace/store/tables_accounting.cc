@@ -48,6 +48,8 @@ void count_row(Counters& counters, const key::Parsed& key, std::string_view valu
 
 void Tables::account(const key::Parsed& parsed, std::string_view value, Act act) {
   const int sign = act == Act::kWritten ? 1 : -1;
+  if (listeners_ != nullptr)
+    for (RowListener* listener : *listeners_) listener->row_changed(parsed, value, sign);
   count(row_bytes_, sign, sizeof(parsed.id) + 1 + parsed.tail.size() + value.size());
   if (counts_row(parsed)) count_row(counters_, parsed, value, sign);
   switch (parsed.tag) {

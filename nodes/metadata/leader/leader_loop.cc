@@ -4,6 +4,16 @@
 
 namespace dogfs::nodes {
 
+static constexpr Duration kRestBetweenBudgets = 5ms;
+
+RowFollower::RowFollower(MetadataGroup& group) : listeners_(group.listeners()) {
+  listeners_.push_back(this);
+}
+
+RowFollower::~RowFollower() { std::erase(listeners_, this); }
+
+Task<> LeaderLoop::rest() { return env_.sleep(kRestBetweenBudgets); }
+
 Task<> LeaderLoop::run() {
   for (;;) {
     co_await group_.leadership();
@@ -12,8 +22,9 @@ Task<> LeaderLoop::run() {
     if (!MUTANT("M3100")) renew_state();
     co_await begin_term();
     while (in_term()) {
+      continues_soon_ = false;
       co_await turn(term_);
-      if (in_term()) co_await env_.sleep(pause());
+      if (in_term()) co_await env_.sleep(continues_soon_ ? kRestBetweenBudgets : pause());
     }
   }
 }

@@ -2,6 +2,8 @@
 // LeaderLoop: the driver of all periodic work that only a group's leader does. After each election
 // it makes the loop's state anew, and then gives the loop one turn after another until the term
 // ends. The driver alone decides when a turn starts. The owner of a loop runs run(); one thread.
+//
+// Between two waits a loop visits no more rows than one MetadataGroup::budget() allows.
 
 #include "core/base/time.h"
 #include "nodes/metadata/state/metadata_group.h"
@@ -18,6 +20,10 @@ class LeaderLoop {
   LeaderLoop(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
   // This server leads, and the state is that of its present term.
   bool in_term() const { return group_.leads(term_); }
+  // The budget ran out before the work did: the next turn follows after a short rest.
+  void continue_soon() { continues_soon_ = true; }
+  // The same rest within a turn. Afterwards check in_term(), and take a new budget.
+  Task<> rest();
 
   Env& env_;
   MetadataGroup& group_;
@@ -32,6 +38,7 @@ class LeaderLoop {
   virtual Duration pause() const = 0;
 
   Term term_;
+  bool continues_soon_ = false;
 };
 
 // A loop whose knowledge of one term is the members of `State`. Its own members outlast the term.
@@ -42,6 +49,20 @@ class LeaderLoopWith : public LeaderLoop, protected State {
 
  private:
   void renew_state() final { static_cast<State&>(*this) = State(); }
+};
+
+// A listener to the rows of a group for as long as it lives, on followers too.
+class RowFollower : public metadata::RowListener {
+ public:
+  RowFollower(const RowFollower&) = delete;
+  RowFollower& operator=(const RowFollower&) = delete;
+
+ protected:
+  explicit RowFollower(MetadataGroup& group);
+  ~RowFollower();
+
+ private:
+  metadata::RowListeners& listeners_;
 };
 
 }  // namespace dogfs::nodes

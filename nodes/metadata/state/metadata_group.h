@@ -26,6 +26,10 @@ class MetadataGroup {
   RaftHost& host() { return host_; }
   const metadata::StateMachine& state() const { return state_.machine(); }
 
+  // For one stretch of background work; take a new budget after each wait.
+  metadata::RowBudget budget() const { return state_.budget(); }
+  metadata::RowListeners& listeners() { return state_.listeners(); }
+
   // The state as it is now, for ever.
   metadata::Snapshot freeze() { return state_.freeze_rows(); }
 

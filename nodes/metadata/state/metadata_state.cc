@@ -51,9 +51,17 @@ class RestoringMetadata final : public ReplicatedState::Restoring {
 
 }  // namespace
 
-MetadataState::MetadataState(uint64_t* rows_read, uint32_t newest_version)
-    : rows_read_(rows_read), newest_version_(newest_version) {
-  machine_.tables().count_reads(rows_read_);
+MetadataState::MetadataState(RowCounts* rows_read, uint32_t newest_version, uint64_t rows_per_turn)
+    : rows_read_(rows_read != nullptr ? rows_read : &own_rows_read_),
+      rows_per_turn_(rows_per_turn),
+      newest_version_(newest_version) {
+  attach();
+}
+
+void MetadataState::attach() {
+  machine_.tables().count_reads(&rows_read_->all);
+  if (machine_.tables().tell(&listeners_)) return;
+  for (metadata::RowListener* listener : listeners_) listener->rows_replaced();
 }
 
 Result<Buffer> MetadataState::apply(LogIndex index, const Buffer& command) {
@@ -62,8 +70,10 @@ Result<Buffer> MetadataState::apply(LogIndex index, const Buffer& command) {
       metadata::version_of(decoded) > newest_version_)
     return fail(Code::kUnsupported, "a command that this build does not know");
   const uint64_t user_changes = machine_.tables().user_changes();
+  const uint64_t rows_before = rows_read_->all;
   const metadata::Response response = machine_.apply(index, decoded);
-  machine_.tables().count_reads(rows_read_);  // a split or an import makes new tables
+  rows_read_->applying += rows_read_->all - rows_before;
+  attach();  // a split or an import makes new tables
   TRY_VOID(check_understood(machine_.settings(), newest_version_));
   users_.applied(decoded.operation);
   if (machine_.tables().user_changes() != user_changes) users_.forget();
@@ -102,7 +112,7 @@ std::shared_ptr<void> MetadataState::vacate() {
 
 std::unique_ptr<ReplicatedState::Restoring> MetadataState::begin_restore() {
   return std::make_unique<RestoringMetadata>(machine_.begin_restore(), *this, [this] {
-    machine_.tables().count_reads(rows_read_);
+    attach();
     users_.forget();
     if (trust_changed_) trust_changed_();
     if (stepped_) stepped_();

@@ -7,17 +7,25 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/state_machine.h"
+#include "core/namespace/store/row_budget.h"
+#include "core/namespace/store/row_listener.h"
 #include "nodes/metadata/raft/replicated_state.h"
 #include "nodes/metadata/state/user_directory.h"
 
 namespace dogfs::nodes {
 
+// The rows that a server has read.
+struct RowCounts {
+  uint64_t all = 0;
+  uint64_t applying = 0;  // of these, in log entries
+};
+
 class MetadataState final : public ReplicatedState {
  public:
-  MetadataState() = default;
+  MetadataState() { attach(); }
   // Adds the rows that it reads to `rows_read`, which is null or outlives it. Entries and snapshots
   // of a cluster version above `newest_version` are refused with kUnsupported.
-  MetadataState(uint64_t* rows_read, uint32_t newest_version);
+  MetadataState(RowCounts* rows_read, uint32_t newest_version, uint64_t rows_per_turn);
   // Of a group that has just split off: it is only frozen, for that group's first snapshot.
   explicit MetadataState(metadata::Snapshot inheritance) : inheritance_(std::move(inheritance)) {}
 
@@ -41,13 +49,22 @@ class MetadataState final : public ReplicatedState {
   // Likewise for the steps of transactions and splits.
   void when_stepped(std::function<void()> stepped) { stepped_ = std::move(stepped); }
 
+  metadata::RowBudget budget() { return {rows_read_->all, rows_per_turn_}; }
+  metadata::RowListeners& listeners() { return listeners_; }
+
  private:
+  // Connects the tables, which may be new, with the counter and the listeners.
+  void attach();
+
   metadata::StateMachine machine_;
   rights::UserDirectory users_{machine_};
   std::function<void()> trust_changed_;
   std::function<void()> stepped_;
   std::optional<metadata::Snapshot> inheritance_;
-  uint64_t* rows_read_ = nullptr;
+  metadata::RowListeners listeners_;
+  RowCounts own_rows_read_;
+  RowCounts* rows_read_ = &own_rows_read_;
+  uint64_t rows_per_turn_ = metadata::kRowsPerTurn;
   uint32_t newest_version_ = metadata::newest_cluster_version();
 };
 

@@ -1,0 +1,27 @@
+#pragma once
+// RowBudget: how many rows a piece of background work may visit before it lets other work run. The
+// tree counts each lookup and each step of a cursor by itself (BTree::count_reads). Only entries of
+// sets and queues in memory need spend().
+//
+// A budget is for one stretch without a wait, since the tree also counts the reads of others.
+
+#include <cstdint>
+
+namespace dogfs::metadata {
+
+inline constexpr uint64_t kRowsPerTurn = 4096;
+
+class RowBudget {
+ public:
+  // `counter` is the tree's, and outlives the budget.
+  RowBudget(uint64_t& counter, uint64_t rows) : counter_(&counter), end_(counter + rows) {}
+
+  bool left() const { return *counter_ < end_; }
+  void spend(uint64_t rows = 1) { *counter_ += rows; }
+
+ private:
+  uint64_t* counter_;
+  uint64_t end_;
+};
+
+}  // namespace dogfs::metadata
