@@ -280,6 +280,11 @@ class Client {
   Task<Result<void>> import_into_groups(std::vector<metadata::Operation> steps);
 
   Task<Result<ClusterStatus>> cluster_status();
+  // The time by which ages are judged. kUnsupported below cluster version 17.
+  Task<Result<ClusterTime>> cluster_time();
+  // Makes every metadata server believe the clocks that it hears, after a jump that no second
+  // machine can confirm. For administrators. kUnavailable: a server did not answer.
+  Task<Result<ClusterTime>> accept_time();
   // Asks every metadata server of ClientOptions.
   Task<std::vector<MetadataServer>> metadata_status();
 

@@ -4,6 +4,7 @@
 // metadata node beside the host and the state; one thread.
 
 #include <functional>
+#include <optional>
 
 #include "core/base/metrics.h"
 #include "core/namespace/api/commands.h"
@@ -14,6 +15,16 @@
 #include "nodes/metadata/state/write_holds.h"
 
 namespace dogfs::nodes {
+
+class ClusterClock;
+class MemoryGauge;
+
+// Of the member of a group that is nearest to its limit.
+enum class MemoryPressure : uint8_t {
+  kNone,
+  kHigh,  // small files are stored on chunk servers, and inline files are moved there
+  kFull,  // clients can only read and remove
+};
 
 class MetadataGroup {
  public:
@@ -58,6 +69,20 @@ class MetadataGroup {
   Task<> leadership();
   void describe(Metrics& metrics) const;
 
+  // --- Time and memory (README.md) ---
+
+  // All groups of a server share these. Null: the machine's own clock counts, or no limit does.
+  struct Gauges {
+    ClusterClock* clock = nullptr;
+    const MemoryGauge* memory = nullptr;
+  };
+  Gauges& gauges() { return gauges_; }
+  // The date of a log entry that is proposed now: ClusterTime::stamp.
+  WallTime time() const;
+  // ClusterTime::trusted. Nothing while other servers are being asked.
+  std::optional<WallTime> trusted_time() const;
+  MemoryPressure memory_pressure() const;
+
   // --- Transactions (nodes/metadata/partition/README.md) ---
 
   // Goes on with an operation of the leader whose entry was answered Unfinished.
@@ -87,6 +112,7 @@ class MetadataGroup {
   RaftHost& host_;
   MetadataState& state_;
   Finisher finisher_;
+  Gauges gauges_;
   Event stepped_;
   WriteHolds holds_;
   size_t waiters_ = 0;
