@@ -39,7 +39,7 @@ dogfs_library(env         core/env         LINK base crypto asio)
 dogfs_protocol(proto      core/proto       LINK base raft namespace_api placement)
 dogfs_library(trust       core/trust       LINK env crypto)
 dogfs_library(rpc         core/rpc         LINK env trust proto_generated)
-dogfs_library(chunk       core/chunk       LINK env ec)
+dogfs_library(chunk       core/chunk       LINK env ec placement)
 dogfs_library(wal         core/wal         LINK env)
 
 # How clients and chunk servers alike reach the metadata leader and the chunk servers.

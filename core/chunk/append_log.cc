@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/base/thread_work.h"
+#include "core/chunk/disk_reserve.h"
 #include "core/env/shortage.h"
 
 namespace dogfs::chunk {
@@ -156,6 +157,13 @@ Task<Result<void>> AppendLog::write_batch() {
     std::memcpy(batch.data() + at, entry.data(), entry.size());
     places.push_back({end_ + at, waiting_[i].header});
     at += entry.size();
+  }
+  // A log reserves no space ahead, so it looks at the disk as it grows. A sealed log only catches
+  // up.
+  constexpr uint64_t kLookEveryBytes = 256 * limits::kKiB;
+  if (!sealing_ && (end_ + at) / kLookEveryBytes != end_ / kLookEveryBytes) {
+    const auto space = co_await env_.disk().space();
+    if (space) CO_TRY_VOID(check_reserve(*space, at, RoomUse::kNewData));
   }
   CO_TRY_VOID(co_await file_->write_durably(end_, std::move(batch).freeze()));
   end_ += at;

@@ -452,11 +452,11 @@ Duration Disks::take_longest_wait(size_t index) {
 }
 
 // 0 for those that have no room, or are slow to answer while others are not.
-std::vector<uint64_t> Disks::weigh(uint64_t bytes) const {
+std::vector<uint64_t> Disks::weigh(uint64_t bytes, RoomUse use) const {
   std::vector<uint64_t> all;
   std::vector<uint64_t> prompt;
   for (const auto& directory : directories_) {
-    const uint64_t free = has_room(all.size()) ? directory->space.free_bytes : 0;
+    const uint64_t free = has_room(all.size()) ? free_on(directory->space, use) : 0;
     const bool fits = !directory->failed() && !draining(all.size()) && free >= bytes;
     all.push_back(fits ? free / kWeightUnit + 1 : 0);
     const bool slow = directory->slow || directory->use->guard.owes_answer(kSlowAfter);
@@ -465,9 +465,9 @@ std::vector<uint64_t> Disks::weigh(uint64_t bytes) const {
   return std::ranges::max(prompt) > 0 ? prompt : all;
 }
 
-Result<size_t> Disks::choose(uint64_t bytes) {
+Result<size_t> Disks::choose(uint64_t bytes, RoomUse use) {
   TRY_VOID(check_any_left());
-  const std::vector<uint64_t> weights = weigh(bytes);
+  const std::vector<uint64_t> weights = weigh(bytes, use);
   const uint64_t sum = std::accumulate(weights.begin(), weights.end(), uint64_t{0});
   if (sum == 0) return fail(Code::kNoSpace, "no disk of this server has {} bytes free", bytes);
   uint64_t drawn = directories_.size() == 1 ? 0 : random_.below(sum);
@@ -487,8 +487,8 @@ std::vector<Store*> Disks::holders(const ShardName& name) const {
 }
 
 Task<Result<std::unique_ptr<ShardWriter>>> Disks::begin(ShardName name, StripeShape shape,
-                                                        uint64_t expected_bytes,
-                                                        ShardOrigin origin) {
+                                                        uint64_t expected_bytes, ShardOrigin origin,
+                                                        RoomUse use) {
   if (!newest_format_ && origin.placement <= kFirstPlacement) origin = {};
   for (const auto& directory : directories_)
     if (!directory->failed() && directory->store->superseded(name))
@@ -496,20 +496,20 @@ Task<Result<std::unique_ptr<ShardWriter>>> Disks::begin(ShardName name, StripeSh
                      describe(name));
   for (const auto& directory : directories_)
     if (!directory->failed() && directory->store->contains(name))
-      co_return co_await directory->begin(name, shape, expected_bytes, origin);
+      co_return co_await directory->begin(name, shape, expected_bytes, origin, use);
   // What is known of the space of a single disk may be old: its store looks.
   if (directories_.size() == 1) {
     CO_TRY_VOID(check_any_left());
-    co_return co_await directories_[0]->begin(name, shape, expected_bytes, origin);
+    co_return co_await directories_[0]->begin(name, shape, expected_bytes, origin, use);
   }
   for (std::optional<Error> refused;;) {
-    const auto index = choose(expected_bytes);
+    const auto index = choose(expected_bytes, use);
     if (!index) {
       directories_.front()->refused.set();  // so that the leader hears of the space that is left
       co_return fail(refused.value_or(index.error()));
     }
     Directory& directory = *directories_[*index];
-    auto writer = co_await directory.begin(name, shape, expected_bytes, origin);
+    auto writer = co_await directory.begin(name, shape, expected_bytes, origin, use);
     if (writer || !(writer.error().is(Code::kNoSpace) || writer.error().is(Code::kIo)))
       co_return writer;
     directory.space.free_bytes = 0;  // until it is looked at again

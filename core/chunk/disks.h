@@ -81,8 +81,8 @@ class Disks {
   void use_newest_format() { newest_format_ = true; }
   // As Store: on a disk that choose() gives, or where this very shard is already.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName name, StripeShape shape,
-                                                   uint64_t expected_bytes,
-                                                   ShardOrigin origin = {});
+                                                   uint64_t expected_bytes, ShardOrigin origin = {},
+                                                   RoomUse use = RoomUse::kNewData);
   // kIo for a shard that is not found and may be in a directory that is away.
   Task<Result<Buffer>> read(ShardName name, uint64_t offset, size_t length,
                             std::optional<uint32_t> checksum = {});
@@ -134,7 +134,7 @@ class Disks {
   bool has_room(size_t index) const;
   // Which disk shall take a new object of so many bytes: drawn, weighed by free space. kNoSpace
   // when none has room; kIo when all have failed.
-  Result<size_t> choose(uint64_t bytes);
+  Result<size_t> choose(uint64_t bytes, RoomUse use = RoomUse::kNewData);
 
   struct Status {
     std::string name;
@@ -191,7 +191,7 @@ class Disks {
   void warn_of_shared_disks() const;
   static void divide_shared_space(std::vector<Status>& all);
   void tell_of_change() const;
-  std::vector<uint64_t> weigh(uint64_t bytes) const;
+  std::vector<uint64_t> weigh(uint64_t bytes, RoomUse use) const;
   std::vector<Store*> holders(const ShardName& name) const;
   template <class T, class Act>
   Task<Result<T>> patiently(Act act);

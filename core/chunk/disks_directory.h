@@ -54,7 +54,8 @@ struct Disks::Directory {
   std::string no_room() const;
   // Store::begin, noting what was asked for and whether it was refused.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName shard, StripeShape shape,
-                                                   uint64_t expected_bytes, ShardOrigin origin);
+                                                   uint64_t expected_bytes, ShardOrigin origin,
+                                                   RoomUse purpose);
   // Does again what was refused, with a file that is removed at once.
   Task<Result<void>> try_room(uint64_t bytes);
 

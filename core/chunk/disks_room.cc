@@ -28,9 +28,10 @@ std::string Disks::Directory::no_room() const {
 Task<Result<std::unique_ptr<ShardWriter>>> Disks::Directory::begin(ShardName shard,
                                                                    StripeShape shape,
                                                                    uint64_t expected_bytes,
-                                                                   ShardOrigin origin) {
+                                                                   ShardOrigin origin,
+                                                                   RoomUse purpose) {
   shard_bytes = std::min<uint64_t>(expected_bytes, limits::kBlockBytesMax);
-  auto writer = co_await store->begin(shard, shape, expected_bytes, std::move(origin));
+  auto writer = co_await store->begin(shard, shape, expected_bytes, std::move(origin), purpose);
   uncreated.reset();
   if (!writer && writer.error().is(Code::kIo)) uncreated.emplace(shard, shape);
   if (uncreated || (!writer && writer.error().is(Code::kNoSpace))) refused.set();
@@ -82,7 +83,7 @@ Task<std::string> Disks::find_refusal(Directory& directory) {
   for (int trial = 0; trial < kRoomTrials; ++trial) {
     const auto space = co_await look_at_space(directory);
     if (!space || space->read_only || space->free_files < kFreeFilesMin ||
-        space->free_bytes < 2 * bytes)
+        free_on(*space, RoomUse::kNewData) < 2 * bytes)
       co_return "";
     made = co_await directory.try_room(bytes);
     if (made || made.error().is(Code::kUnavailable)) co_return "";

@@ -235,8 +235,8 @@ Result<void> Store::check_begin(const ShardName& name, const StripeShape& shape,
 }
 
 Task<Result<std::unique_ptr<ShardWriter>>> Store::begin(ShardName name, StripeShape shape,
-                                                        uint64_t expected_bytes,
-                                                        ShardOrigin origin) {
+                                                        uint64_t expected_bytes, ShardOrigin origin,
+                                                        RoomUse use) {
   if (shards_.contains(name)) {
     const auto present = co_await stat(name);
     if (present) origin.placement = std::max(origin.placement, present->placement);
@@ -246,9 +246,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> Store::begin(ShardName name, StripeSh
       *this, name, shape, std::min(expected_bytes, limits::kBlockBytesMax), std::move(origin)));
   co_await sweep();
   CO_TRY(disk_space, co_await env_.disk().space());
-  if (disk_space.free_bytes < reserved_bytes_)
-    co_return fail(Code::kNoSpace, "{} bytes are free, {} are needed by what is being written",
-                   disk_space.free_bytes, reserved_bytes_);
+  CO_TRY_VOID(check_reserve(disk_space, reserved_bytes_, use));
   CO_TRY_VOID(co_await writer->create());
   co_return writer;
 }

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/chunk/directory_sync.h"
+#include "core/chunk/disk_reserve.h"
 #include "core/chunk/open_shard.h"
 #include "core/chunk/shard_file.h"
 #include "core/chunk/shard_writer.h"
@@ -57,8 +58,8 @@ class Store {
   // kShardWritersMax writers, kNoSpace, kIo. A shard that is written again keeps the later of the
   // two placements.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName name, StripeShape shape,
-                                                   uint64_t expected_bytes,
-                                                   ShardOrigin origin = {});
+                                                   uint64_t expected_bytes, ShardOrigin origin = {},
+                                                   RoomUse use = RoomUse::kNewData);
 
   // `length` bytes at `offset`, every touched cell verified. kNotFound, kCorrupt naming the cell,
   // kInvalid beyond the end, kTooLarge above kShardReadBytesMax, kUnsupported, kIo. With

@@ -37,6 +37,8 @@ Room room_of(const Node& node, const Choice& choice, Rules rules) {
   if (choice.planned != nullptr)
     if (const auto more = choice.planned->find(node.id); more != choice.planned->end())
       used += more->second;
+  if (rules == Rules::kReserve)
+    return room_on(node, choice.shard_bytes, choice.use, used - node.used_bytes);
   return room_for(choice.shard_bytes, node.capacity_bytes, used);
 }
 
@@ -50,7 +52,7 @@ bool eligible(const Node& node, const Choice& choice, Rules rules) {
 class ZoneLoad {
  public:
   ZoneLoad(const ClusterMap& map, const Choice& choice, Rules rules) {
-    if (rules == Rules::kMachinesAndRoom) shards_.resize(domains_.emplace(map).count());
+    if (rules != Rules::kZonesOnly) shards_.resize(domains_.emplace(map).count());
     for (const NodeId id : choice.exclude) {
       if (const Node* node = map.find(id)) add(zone_index(*node), machine_index(*node));
     }
@@ -212,13 +214,14 @@ std::vector<NodeId> FirstHealthy::choose(const ClusterMap& map, const Choice& ch
 }
 
 const Strategy& strategy_of(StrategyKind kind, Rules rules) {
-  static constexpr WeightedSpread kSpread;
-  static constexpr WeightedSpread kSpreadByZones(Rules::kZonesOnly);
-  static constexpr FirstHealthy kFirst;
-  static constexpr FirstHealthy kFirstWhateverRoom(Rules::kZonesOnly);
-  const bool current = rules == Rules::kMachinesAndRoom;
-  if (kind == StrategyKind::kFirstHealthy) return current ? kFirst : kFirstWhateverRoom;
-  return current ? kSpread : kSpreadByZones;
+  static constexpr WeightedSpread kSpread[] = {WeightedSpread(Rules::kZonesOnly),
+                                               WeightedSpread(Rules::kMachinesAndRoom),
+                                               WeightedSpread(Rules::kReserve)};
+  static constexpr FirstHealthy kFirst[] = {FirstHealthy(Rules::kZonesOnly),
+                                            FirstHealthy(Rules::kMachinesAndRoom),
+                                            FirstHealthy(Rules::kReserve)};
+  if (kind == StrategyKind::kFirstHealthy) return kFirst[std::to_underlying(rules)];
+  return kSpread[std::to_underlying(rules)];
 }
 
 Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterMap& map,
@@ -229,7 +232,8 @@ Result<std::vector<NodeId>> place_block(const Strategy& strategy, const ClusterM
                                       .exclude = {},
                                       .seed = block.seed,
                                       .shard_bytes = shard_bytes,
-                                      .planned = block.planned});
+                                      .planned = block.planned,
+                                      .use = block.use});
   CHECK(chosen.size() <= policy.width());
   if (chosen.size() < policy.min_shards()) {
     return fail(Code::kUnavailable,

@@ -15,6 +15,7 @@
 #include "core/base/ids.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
+#include "core/placement/reserve.h"
 #include "core/placement/strategy_kind.h"
 
 namespace dogfs::placement {
@@ -30,12 +31,14 @@ struct Choice {
   const Planned* planned = nullptr;
   // The map may be out of date, so full servers are still chosen, last. With this they never are.
   bool only_with_room = false;
+  RoomUse use = RoomUse::kNewData;
 };
 
 // Which rules a strategy follows. Clusters before version 10 replay their logs with the first.
 enum class Rules : uint8_t {
   kZonesOnly,        // a server without a zone is a zone of its own; a full server counts as any
   kMachinesAndRoom,  // failure_domains.h, room.h
+  kReserve,          // also reserve.h; since cluster version 17
 };
 
 class Strategy {
@@ -50,7 +53,7 @@ class Strategy {
 // is as wide and as well spread without them. The default.
 class WeightedSpread final : public Strategy {
  public:
-  constexpr explicit WeightedSpread(Rules rules = Rules::kMachinesAndRoom) : rules_(rules) {}
+  constexpr explicit WeightedSpread(Rules rules = Rules::kReserve) : rules_(rules) {}
   std::vector<NodeId> choose(const ClusterMap& map, const Choice& choice) const override;
 
  private:
@@ -61,19 +64,20 @@ class WeightedSpread final : public Strategy {
 // a shard is easy to predict.
 class FirstHealthy final : public Strategy {
  public:
-  constexpr explicit FirstHealthy(Rules rules = Rules::kMachinesAndRoom) : rules_(rules) {}
+  constexpr explicit FirstHealthy(Rules rules = Rules::kReserve) : rules_(rules) {}
   std::vector<NodeId> choose(const ClusterMap& map, const Choice& choice) const override;
 
  private:
   Rules rules_;
 };
 
-const Strategy& strategy_of(StrategyKind kind, Rules rules = Rules::kMachinesAndRoom);
+const Strategy& strategy_of(StrategyKind kind, Rules rules = Rules::kReserve);
 
 struct NewBlock {
   uint64_t seed = 0;
   uint64_t bytes = 0;          // 0: not known
   Planned* planned = nullptr;  // of blocks placed before; the shards of this block are added
+  RoomUse use = RoomUse::kNewData;
 };
 
 // The server of each shard of a new block: width() entries, of which the trailing ones are zero

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/placement/cluster_map.h"
+#include "core/placement/reserve.h"
 
 namespace dogfs::placement {
 
@@ -29,11 +30,20 @@ constexpr Room room_for(uint64_t shard_bytes, uint64_t capacity_bytes, uint64_t 
   return free - free / 8 >= shard_bytes + headroom ? Room::kAmple : Room::kTight;
 }
 
+// The same for a server that keeps its reserve. `coming_bytes` are promised to it already.
+inline Room room_on(const Node& node, uint64_t shard_bytes, RoomUse use,
+                    uint64_t coming_bytes = 0) {
+  const uint64_t used = node.used_bytes + coming_bytes;
+  const uint64_t kept = kept_from(use, node.capacity_bytes, node.disks);
+  if (room_for(shard_bytes, node.capacity_bytes, used + kept) == Room::kNone) return Room::kNone;
+  return room_for(shard_bytes, node.capacity_bytes, used + kept - std::min(kept, kReserveBytesMax));
+}
+
 // Of an ordinary small file.
 inline constexpr uint64_t kSmallShardBytes = 64 * limits::kKiB;
 
 inline bool takes_shards(const Node& node, uint64_t shard_bytes = kSmallShardBytes) {
-  return room_for(shard_bytes, node.capacity_bytes, node.used_bytes) != Room::kNone;
+  return room_on(node, shard_bytes, RoomUse::kNewData) != Room::kNone;
 }
 
 // The live chunk servers that take such shards.

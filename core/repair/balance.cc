@@ -20,7 +20,10 @@ uint64_t permille_of(const Space& space) {
 }
 
 placement::Room room_in(const Space& space, uint64_t bytes) {
-  return placement::room_for(bytes, space.capacity_bytes, space.used_bytes);
+  placement::Node server;
+  server.capacity_bytes = space.capacity_bytes;
+  server.used_bytes = space.used_bytes;
+  return placement::room_on(server, bytes, placement::RoomUse::kRepair);
 }
 
 }  // namespace

@@ -72,7 +72,8 @@ void DrainPlan::convert(BlockId block, const BlockRow& row) {
                                                .seed = block.value,
                                                .shard_bytes = bytes,
                                                .planned = &planned_,
-                                               .only_with_room = true});
+                                               .only_with_room = true,
+                                               .use = placement::RoomUse::kRepair});
   for (const NodeId node : chosen) charge(node, bytes);
   const uint32_t live = then_.count(placement::NodeKind::kChunk, NodeState::kLive);
   if (chosen.size() >= std::min(policy.min_shards(), live) || MUTANT("M163")) return;

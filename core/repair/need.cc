@@ -42,7 +42,7 @@ std::vector<uint32_t> salvageable(const BlockRow& row, const ClusterMap& map, in
 bool has_room(const ClusterMap& map, NodeId id, uint64_t bytes, const placement::Planned* planned) {
   const placement::Node& node = *map.find(id);
   const uint64_t coming = planned != nullptr && planned->contains(id) ? planned->at(id) : 0;
-  return placement::room_for(bytes, node.capacity_bytes, node.used_bytes + coming) !=
+  return placement::room_on(node, bytes, placement::RoomUse::kRepair, coming) !=
          placement::Room::kNone;
 }
 
@@ -143,7 +143,8 @@ std::vector<Target> targets_for(const BlockRow& row, const Need& need, const Clu
                            .seed = 0,
                            .shard_bytes = shard_bytes(row),
                            .planned = planned,
-                           .only_with_room = true};
+                           .only_with_room = true,
+                           .use = placement::RoomUse::kRepair};
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const bool goes = std::ranges::find(shards, i) != shards.end();
     // One that is to be replaced leaves its zone free, and its server takes no part.

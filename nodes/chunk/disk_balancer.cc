@@ -154,7 +154,7 @@ Result<void> DiskBalancer::plan(size_t disk, proto::DrainDiskReply& reply) const
   uint64_t free = 0;
   for (size_t i = 0; i < disks.count(); ++i) {
     if (i != disk && takes_shards(i)) {
-      free += disks.space(i).free_bytes;
+      free += chunk::free_on(disks.space(i), chunk::RoomUse::kRepair);
       reply.add_targets(disks.name(i));
     } else if (!disks.failed(i)) {
       const uint64_t bytes = disks.store(i)->known_bytes();

@@ -6,6 +6,7 @@
 
 #include "core/base/digest.h"
 #include "core/placement/outliers.h"
+#include "core/placement/reserve.h"
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/message_codec.h"
@@ -56,7 +57,9 @@ bool Pulses::can_replace(const proto::HeartbeatRequest& heartbeat) const {
   if (!gatherer_ || env_.now() < avoided_until_) return false;
   const auto [capacity, used] = proto::disk_totals(heartbeat);
   // Placement weighs free space, and balancing compares shares of the capacity.
-  const uint64_t change_max = std::min((capacity - std::min(used, capacity)) / 16, capacity / 256);
+  const uint64_t taken = used + placement::kept_from(placement::RoomUse::kNewData, capacity,
+                                                     static_cast<uint32_t>(heartbeat.disks_size()));
+  const uint64_t change_max = std::min((capacity - std::min(taken, capacity)) / 16, capacity / 256);
   return env_.now() - last_heartbeat_ < kHeartbeatAtLeastEvery &&
          std::max(used, told_used_bytes_) - std::min(used, told_used_bytes_) <= change_max &&
          digest_of_condition(heartbeat) == told_digest_;

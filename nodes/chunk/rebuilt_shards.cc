@@ -31,7 +31,8 @@ Task<Result<void>> RebuiltShards::begin(Nursery& children) {
                                     .file = format_.file.file,
                                     .file_offset = placed_.file_offset,
                                     .wrapped_key = {}};
-    auto writer = co_await disks_.begin(name, format_.shape, layout.shard_length(), origin);
+    auto writer = co_await disks_.begin(name, format_.shape, layout.shard_length(), origin,
+                                        placement::RoomUse::kRepair);
     if (writer)
       own_ = *std::move(writer);
     else
@@ -40,6 +41,7 @@ Task<Result<void>> RebuiltShards::begin(Nursery& children) {
   if (!elsewhere.shards.empty()) {
     BlockFormat format = format_;
     format.needed = 1;
+    format.room_use = placement::RoomUse::kRepair;
     others_ =
         std::make_shared<BlockWriter>(parts_, kTargetLag, std::move(format), std::move(elsewhere));
     children.spawn(BlockWriter::run(others_));

@@ -144,6 +144,8 @@ ShardService::Answered<proto::ShardBeginReply> ShardService::begin(Guard guard,
                                             .terms = capability::upload_terms(shape, origin)}));
   Uploader uploader{.client = guard.client()};
   if (shown) uploader.bytes_max = shown->range.length;
+  if (!shown && request.room_use() <= std::to_underlying(placement::RoomUse::kFreeing))
+    uploader.room_use = static_cast<placement::RoomUse>(request.room_use());
   rpc::Answer<proto::ShardBeginReply> answer;
   if (request.has_whole()) {
     CO_TRY_VOID(co_await uploads_.store_whole(name, shape, std::move(bytes),

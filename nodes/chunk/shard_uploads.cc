@@ -127,7 +127,8 @@ Task<Result<uint64_t>> ShardUploads::begin(chunk::ShardName name, chunk::StripeS
                                            uint64_t expected_bytes, chunk::ShardOrigin origin,
                                            Uploader uploader) {
   const PlacementVersion placement = origin.placement;
-  CO_TRY(writer, co_await disks_.begin(name, shape, expected_bytes, std::move(origin)));
+  CO_TRY(writer,
+         co_await disks_.begin(name, shape, expected_bytes, std::move(origin), uploader.room_use));
   if (children_ == nullptr) co_return fail(Code::kUnavailable, "this server is stopping");
   if (uploader.bytes_max) CO_TRY_VOID(check_harmless(name, uploader));
   abort_all(name, kAnyPlacement);

@@ -26,6 +26,7 @@
 #include "core/chunk/shard_writer.h"
 #include "core/crypto/key.h"
 #include "core/env/task.h"
+#include "core/placement/reserve.h"
 
 namespace dogfs {
 class Env;
@@ -40,6 +41,7 @@ namespace dogfs::nodes {
 struct Uploader {
   std::optional<crypto::Key> client{};  // of a user
   std::optional<uint64_t> bytes_max{};  // of the shard, if it took a capability
+  placement::RoomUse room_use = placement::RoomUse::kNewData;
 };
 
 class ShardUploads {

@@ -4,6 +4,7 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/tables.h"
+#include "core/placement/reserve.h"
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/proto/metadata.pb.h"
@@ -28,13 +29,20 @@
 namespace dogfs::nodes {
 namespace {
 
-// A change of capacity or use that is worth a log entry: an eighth of what is free, since placement
-// weighs servers by that.
+// A change of capacity or use that is worth a log entry: an eighth of the bytes that are free for
+// any purpose, since placement goes by those.
 std::optional<metadata::SetNodeSpace> space_news(const placement::Node& known,
                                                  const proto::DiskTotals& now) {
   const uint64_t free = now.capacity_bytes - std::min(now.used_bytes, now.capacity_bytes);
-  const uint64_t apart = std::max(free, known.free_bytes()) - std::min(free, known.free_bytes());
-  if (apart <= known.free_bytes() / 8 && now.capacity_bytes == known.capacity_bytes)
+  const auto is_close = [&](placement::RoomUse use) {
+    const uint64_t before = placement::free_for(known, use);
+    const uint64_t left =
+        free - std::min(free, placement::kept_from(use, now.capacity_bytes, known.disks));
+    return std::max(left, before) - std::min(left, before) <= before / 8;
+  };
+  using enum placement::RoomUse;
+  if (now.capacity_bytes == known.capacity_bytes && is_close(kNewData) && is_close(kRepair) &&
+      is_close(kFreeing))
     return std::nullopt;
   return metadata::SetNodeSpace{known.id, now.capacity_bytes, now.used_bytes};
 }

@@ -5,6 +5,7 @@
 #include "core/base/backoff.h"
 #include "core/base/limits.h"
 #include "core/env/env.h"
+#include "core/placement/reserve.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
 #include "nodes/transport/append_replica.h"
@@ -41,7 +42,8 @@ bool is_final(const Error& error) {
 // Whether a disk of the server may have so much free. What the metadata log knows of that is up to
 // an eighth old.
 bool has_room(const placement::Node& node, uint64_t bytes) {
-  return node.free_bytes() / std::max(1u, node.disks) >= bytes + bytes / 7;
+  return placement::free_for(node, placement::RoomUse::kNewData) / std::max(1u, node.disks) >=
+         bytes + bytes / 7;
 }
 
 Error no_space(uint64_t primary_bytes, size_t others) {

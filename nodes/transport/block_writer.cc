@@ -57,7 +57,8 @@ BlockWriter::BlockWriter(const ShardSender::Parts& parts, Duration lag, BlockFor
         .server = shard.node,
         .address = Address::parse(shard.address).value_or(Address{}),
         .capability = shard.capability,
-        .ticket = shard.ticket};
+        .ticket = shard.ticket,
+        .room_use = format_.room_use};
     senders_.push_back(std::make_unique<ShardSender>(parts, std::move(target), lag, changed_));
   }
 }

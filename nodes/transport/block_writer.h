@@ -20,6 +20,7 @@
 #include "core/env/event.h"
 #include "core/env/task.h"
 #include "core/namespace/api/commands.h"
+#include "core/placement/reserve.h"
 #include "nodes/transport/shard_sender.h"
 
 namespace dogfs::nodes {
@@ -35,6 +36,7 @@ struct BlockFormat {
   size_t needed = 0;                      // shards that must be durable; 0: what the policy says
   size_t queue_bytes = 4 * limits::kMiB;  // wait for one server; then the writer waits, too
   bool spares = false;  // a server without progress is given up even if no other is left
+  placement::RoomUse room_use = placement::RoomUse::kNewData;
 };
 
 class BlockWriter {

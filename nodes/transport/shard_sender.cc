@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
@@ -172,6 +173,7 @@ Task<Result<void>> ShardSender::begin(bool whole) {
   request.set_cell_bytes(target_.shape.cell_bytes);
   request.set_expected_bytes(target_.expected_bytes);
   request.set_node(target_.server.value);
+  request.set_room_use(std::to_underlying(target_.room_use));
   request.set_trace(trace_);
   auto& origin = *request.mutable_origin();
   origin.set_placement_version(target_.origin.placement.value);

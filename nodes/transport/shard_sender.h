@@ -18,6 +18,7 @@
 #include "core/env/event.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
+#include "core/placement/reserve.h"
 #include "core/rpc/types.h"
 
 namespace dogfs {
@@ -46,6 +47,7 @@ class ShardSender {
     Address address;
     std::string capability{};  // and the ticket to renew it, of a user
     std::string ticket{};
+    placement::RoomUse room_use = placement::RoomUse::kNewData;
   };
   struct Parts {
     Env& env;

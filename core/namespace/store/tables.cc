@@ -328,6 +328,7 @@ BlockId Tables::new_block(Slot slot_number) {
 // groups as load asks. Only counters of the parent's slot take part in the choice.
 const placement::Strategy& Tables::strategy() const {
   const ClusterSettings& cluster = settings().settings;
+  if (cluster.cluster_version >= kAgingVersion) return placement::strategy_of(cluster.strategy);
   const bool current = cluster.cluster_version >= kTrustedStatusVersion;
   return placement::strategy_of(cluster.strategy, current ? placement::Rules::kMachinesAndRoom
                                                           : placement::Rules::kZonesOnly);

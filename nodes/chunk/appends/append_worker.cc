@@ -98,7 +98,8 @@ Task<> AppendWorker::write(Nursery& children, metadata::FileHandle file,
       .policy = policy,
       .shape = {policy.data_shards(), policy.parity_shards(), begun.cell_bytes},
       .codec = std::make_shared<const ec::Codec>(std::move(*codec)),
-      .file = file};
+      .file = file,
+      .room_use = placement::RoomUse::kFreeing};
   const auto writer = std::make_shared<BlockWriter>(
       ShardSender::Parts{parts_.env, parts_.rpc, health_, copied_bytes_}, kShardLag, format,
       begun.next);

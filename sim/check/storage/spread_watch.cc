@@ -38,7 +38,7 @@ uint32_t most_in_one(const ServersByDomain& counts) {
 bool could_take(const placement::Node& node, const Placing& placing) {
   return node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kLive &&
          std::ranges::count(placing.avoid, node.id) == 0 &&
-         placement::room_for(placing.bytes, node.capacity_bytes, node.used_bytes) ==
+         placement::room_on(node, placing.bytes, placement::RoomUse::kNewData) ==
              placement::Room::kAmple;
 }
 

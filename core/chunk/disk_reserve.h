@@ -1,0 +1,31 @@
+#pragma once
+// The reserve (core/placement/reserve.h) as one disk enforces it, for shards and append logs
+// alike. Pure.
+
+#include <algorithm>
+#include <cstdint>
+
+#include "core/base/error.h"
+#include "core/base/mutation.h"
+#include "core/env/disk.h"
+#include "core/placement/reserve.h"
+
+namespace dogfs::chunk {
+
+using placement::RoomUse;
+
+inline uint64_t free_on(const Space& disk, RoomUse use) {
+  // Mutant M4200: new data takes the last byte of a disk.
+  if (MUTANT("M4200")) return disk.free_bytes;
+  return disk.free_bytes - std::min(disk.free_bytes, placement::kept_from(use, disk.total_bytes));
+}
+
+// kNoSpace unless the disk can take so many bytes for this use.
+inline Result<void> check_reserve(const Space& disk, uint64_t bytes, RoomUse use) {
+  const uint64_t free = free_on(disk, use);
+  if (free >= std::max<uint64_t>(bytes, 1)) return {};
+  return fail(Code::kNoSpace, "{} bytes are free beside the disk's reserve, and {} are needed",
+              free, bytes);
+}
+
+}  // namespace dogfs::chunk

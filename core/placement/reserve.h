@@ -1,0 +1,37 @@
+#pragma once
+// The reserve: the last bytes of each disk, which new data may not take. Freeing dead bytes means
+// writing the live bytes again first, so a disk without a reserve would stay full for ever. Chunk
+// servers enforce it, and placement follows it since cluster version 17. Pure.
+
+#include <algorithm>
+#include <cstdint>
+
+#include "core/base/limits.h"
+#include "core/placement/cluster_map.h"
+
+namespace dogfs::placement {
+
+// The purpose of a write. The numbers are sent to chunk servers.
+enum class RoomUse : uint8_t {
+  kNewData = 0,  // takes none of the reserve
+  kRepair = 1,   // may take half of it
+  kFreeing = 2,  // may take all of it, and frees more bytes than it writes
+};
+
+inline constexpr uint64_t kReservePercent = 5;
+inline constexpr uint64_t kReserveBytesMax = 1024 * limits::kMiB;  // of one disk
+
+// The bytes that a write must leave free on so many disks, which have this capacity together.
+constexpr uint64_t kept_from(RoomUse use, uint64_t capacity_bytes, uint32_t disks = 1) {
+  if (use == RoomUse::kFreeing) return 0;
+  const uint64_t reserve =
+      std::min(capacity_bytes / 100 * kReservePercent, kReserveBytesMax * std::max(disks, 1u));
+  return use == RoomUse::kRepair ? reserve / 2 : reserve;
+}
+
+inline uint64_t free_for(const Node& node, RoomUse use) {
+  const uint64_t free = node.free_bytes();
+  return free - std::min(free, kept_from(use, node.capacity_bytes, node.disks));
+}
+
+}  // namespace dogfs::placement
