@@ -26,7 +26,8 @@ bool is_one_of(const Operation& operation) {
 // These operations change only the root group's own rows. The other groups follow its cluster map.
 bool is_of_root_group(const Operation& operation) {
   return is_one_of<CreateCluster, RegisterNode, SetNodeState, SetNodeSpace, RegisterClient,
-                   RaiseIncarnation, RecordRollback, ChangeTrust, AnnounceMount>(operation);
+                   RaiseIncarnation, RecordRollback, ChangeTrust, AnnounceMount, ScheduleSnapshots,
+                   RemoveSchedule, RecordSnapshotRun, RecordBackupRun>(operation);
 }
 
 struct Rehearsal {

@@ -2,6 +2,7 @@
 
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/rules/cluster/schedules.h"
 #include "core/namespace/rules/encryption/key_ring.h"
 #include "core/namespace/rules/objects/object_reads.h"
 #include "core/namespace/rules/objects/request_checks.h"
@@ -55,6 +56,9 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     QueryResponse operator()(const LeasesQuery& q) {
       return list_leases(*machine.tables_, asker, q);
     }
+    QueryResponse operator()(const SchedulesQuery&) {
+      return list_schedules(*machine.tables_, asker);
+    }
     QueryResponse operator()(const MapQuery& q) {
       return machine.cluster_map().changes_since(q.since);
     }
@@ -96,8 +100,9 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
   if (!tables_->created()) {
     return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
   }
-  const bool of_cluster =
-      std::holds_alternative<MapQuery>(query) || std::holds_alternative<StatusQuery>(query);
+  const bool of_cluster = std::holds_alternative<SchedulesQuery>(query) ||
+                          std::holds_alternative<MapQuery>(query) ||
+                          std::holds_alternative<StatusQuery>(query);
   if (tables_->settings().importing && !of_cluster) {
     return fail(Code::kUnavailable, "an import is under way; try again later");
   }

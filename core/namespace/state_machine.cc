@@ -19,6 +19,7 @@
 #include "core/namespace/rules/cluster/cluster.h"
 #include "core/namespace/rules/cluster/import.h"
 #include "core/namespace/rules/cluster/preconditions.h"
+#include "core/namespace/rules/cluster/schedules.h"
 #include "core/namespace/rules/cluster/sessions.h"
 #include "core/namespace/rules/cluster/trust_rows.h"
 #include "core/namespace/rules/encryption/key_ring.h"

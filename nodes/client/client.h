@@ -67,6 +67,9 @@ struct ClusterStatus {
   placement::ClusterMap map;
   LogIndex position;
   std::vector<GroupId> groups = {};  // of the metadata, ascending
+  // Only from procedures::status_with_schedules().
+  std::vector<metadata::Schedule> schedules = {};
+  WallTime schedules_at = {};
 };
 
 // A disk of a chunk server that is not used any more.

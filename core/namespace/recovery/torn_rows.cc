@@ -51,6 +51,7 @@ void gather_row(TornRows& out, const key::Parsed& key, std::string_view value, b
     case Tag::kOutbox:
     case Tag::kSlot:
     case Tag::kNode:
+    case Tag::kSchedule:
     case Tag::kTrust:
       if (owned) out.others.try_emplace(key::of(key), value);
       break;

@@ -87,6 +87,7 @@ void read_row(Contents& out, const key::Parsed& parsed, std::string_view value) 
     case Tag::kRingKey:
     case Tag::kTimes:
     case Tag::kVersionId:
+    case Tag::kSchedule:
     case Tag::kTrust:
     case Tag::kSettings: break;
   }

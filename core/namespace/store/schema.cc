@@ -85,6 +85,7 @@ bool valid_tail(Tag tag, std::string_view tail) {
     case Tag::kDecision: return tail.size() == key::kTransactionBytes;
     case Tag::kKnown: return tail.size() == Sha256Digest::kBytes;
     case Tag::kTrust: return tail.size() <= TrustRow::kNameBytesMax;
+    case Tag::kSchedule: return tail.size() > 1 && tail.size() <= 1 + kScheduleNameBytesMax;
     case Tag::kRingKey: return tail.size() == kIdBytes;
     case Tag::kNode: return tail.size() == sizeof(NodeId::rep);
     case Tag::kOutbox: return tail.size() == 1 + kIdBytes && tail[0] >= 1 && tail[0] <= 3;

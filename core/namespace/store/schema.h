@@ -33,6 +33,7 @@ enum class Tag : char {
   kShared = 'G',
   kKnown = 'H',
   kVersionId = 'I',
+  kSchedule = 'J',
   kLock = 'L',
   kTimes = 'M',
   kNode = 'N',

@@ -1,6 +1,7 @@
 // The part of Tables that checks and takes in the rows of a snapshot or an import.
 
 #include "core/namespace/store/response_coding.h"
+#include "core/namespace/store/schedule_rows.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -38,6 +39,7 @@ Result<> check_value(const key::Parsed& key, std::string_view bytes) {
     case Tag::kSettings: return check_row<SettingsRow>(bytes);
     case Tag::kSession: return check_session_row(key.tail, bytes);
     case Tag::kTrust: return {};
+    case Tag::kSchedule: return verdict(decode_schedule(key.tail, bytes));
     case Tag::kShared:
     case Tag::kLock:
     case Tag::kGroup:

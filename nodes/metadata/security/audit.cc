@@ -28,6 +28,11 @@ struct AuditSubject {
   Found operator()(const metadata::EvictMount& op) const {
     return {{"/", fmt::format("mount {}", op.mount.value)}};
   }
+  Found operator()(const metadata::ScheduleSnapshots& op) const {
+    return {{op.directory, fmt::format("every {}s, keep {}", op.every_seconds, op.keep)}};
+  }
+  Found operator()(const metadata::RemoveSchedule& op) const { return {{"/", op.name}}; }
+  Found operator()(const metadata::RecordBackupRun& op) const { return {{"/", op.name}}; }
   Found operator()(const metadata::MoveEntry& op) const { return {{op.from, "to " + op.to}}; }
   Found operator()(const metadata::LinkEntry& op) const {
     return {{op.path, "from " + op.linked.opening.path}};

@@ -380,6 +380,7 @@ Examples<Operation> operation_examples() {
   std::ranges::move(encryption_operation_examples(), std::back_inserter(out));
   std::ranges::move(group_operation_examples(), std::back_inserter(out));
   std::ranges::move(mount_operation_examples(), std::back_inserter(out));
+  std::ranges::move(schedule_operation_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -455,6 +456,7 @@ Examples<Query> query_examples() {
   std::ranges::move(object_query_examples(), std::back_inserter(out));
   std::ranges::move(encryption_query_examples(), std::back_inserter(out));
   std::ranges::move(mount_query_examples(), std::back_inserter(out));
+  out.emplace_back("schedules", SchedulesQuery{});
   return out;
 }
 
@@ -487,6 +489,7 @@ Examples<Answer> answer_examples() {
   std::ranges::move(encryption_answer_examples(), std::back_inserter(out));
   std::ranges::move(group_answer_examples(), std::back_inserter(out));
   std::ranges::move(mount_answer_examples(), std::back_inserter(out));
+  std::ranges::move(schedule_answer_examples(), std::back_inserter(out));
   return out;
 }
 

@@ -36,6 +36,9 @@ Examples<metadata::Operation> mount_operation_examples();
 Examples<metadata::Reply> mount_reply_examples();
 Examples<metadata::Query> mount_query_examples();
 Examples<metadata::Answer> mount_answer_examples();
+// In schedule_examples.cc.
+Examples<metadata::Operation> schedule_operation_examples();
+Examples<metadata::Answer> schedule_answer_examples();
 
 metadata::Asker asker_example();
 placement::Node node_example();

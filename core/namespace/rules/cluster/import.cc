@@ -108,6 +108,11 @@ bool is_protected_row(std::string_view value) {
 // Builds of earlier cluster versions could not read these rows.
 Result<> check_known_in_version(const Tables& tables, const key::Parsed& parsed,
                                 std::string_view value) {
+  if (parsed.tag == Tag::kSchedule &&
+      tables.settings().settings.cluster_version < kSnapshotsVersion)
+    return fail(Code::kUnsupported,
+                "the export needs cluster version {}; first: dogfs admin upgrade",
+                kSnapshotsVersion);
   if (tables.settings().settings.cluster_version < kProtectionVersion &&
       ((parsed.tag == Tag::kFile && is_protected_row<FileRow>(value)) ||
        (parsed.tag == Tag::kDirectory && is_protected_row<DirectoryRow>(value))))
@@ -182,6 +187,7 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     case Tag::kBlock:
     case Tag::kReferrer:
     case Tag::kKnown:
+    case Tag::kSchedule:
     case Tag::kRingKey:
     case Tag::kVersionId:
     case Tag::kOutbox: return true;

@@ -13,6 +13,7 @@
 #include "core/placement/cluster_map.h"
 #include "nodes/client/procedures/recovery/posix_text.h"
 #include "nodes/client/procedures/recovery/row_text.h"
+#include "nodes/client/procedures/recovery/schedule_text.h"
 
 namespace dogfs::procedures {
 namespace {
@@ -538,6 +539,7 @@ ImportedRow row_of(const Line& line) {
   if (kind == "version_id") return version_id_row(line);
   if (kind == "file" || kind == "encrypted_file" || kind == "posix_file") return file_row(line);
   if (kind == "key") return key_row(line);
+  if (kind == "schedule") return row_text::schedule_row(line);
   if (kind == "block") return block_row(line);
   if (kind == "referrer") return referrer_row(line);
   if (kind == "known") return known_row(line);
@@ -617,6 +619,7 @@ Result<json> row_to_json(const ImportedRow& row) {
     case Tag::kDentry: return name_line(*key, row.value);
     case Tag::kVersionId: return version_id_line(*key, row.value);
     case Tag::kRingKey: return key_line(row.value);
+    case Tag::kSchedule: return row_text::schedule_line(key->tail, row.value);
     case Tag::kFile: return file_line(*key, row.value);
     case Tag::kBlock: return block_line(*key, row.value);
     case Tag::kReferrer: return referrer_line(*key, row.value);

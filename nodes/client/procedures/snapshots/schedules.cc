@@ -1,0 +1,49 @@
+#include "nodes/client/procedures/snapshots/schedules.h"
+
+#include "core/namespace/api/cluster_version.h"
+#include "core/namespace/api/path.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::procedures {
+namespace {
+
+Task<Result<void>> change_schedules(nodes::Client& client, metadata::Operation operation) {
+  CO_TRY_VOID(co_await client.put_parts().session.execute(std::move(operation)));
+  co_return Result<void>();
+}
+
+}  // namespace
+
+Task<Result<void>> schedule_snapshots(nodes::Client& client, metadata::ScheduleSnapshots schedule) {
+  CO_TRY(found, co_await client.attributes(schedule.directory));
+  if (found.kind != metadata::EntryKind::kDirectory)
+    co_return fail(Code::kPrecondition, "{} is a file; schedule snapshots of its directory",
+                   metadata::shown(schedule.directory));
+  co_return co_await change_schedules(client, std::move(schedule));
+}
+
+Task<Result<void>> remove_schedule(nodes::Client& client, metadata::RemoveSchedule schedule) {
+  return change_schedules(client, std::move(schedule));
+}
+
+Task<Result<void>> record_backup_run(nodes::Client& client, metadata::RecordBackupRun run) {
+  run.name = run.name.substr(0, metadata::kScheduleNameBytesMax);
+  run.failure = run.failure.substr(0, metadata::kScheduleTextBytesMax);
+  return change_schedules(client, std::move(run));
+}
+
+Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client) {
+  CO_TRY(status, co_await client.cluster_status());
+  if (status.settings.cluster_version < metadata::kSnapshotsVersion) co_return std::move(status);
+  auto listed = co_await client.put_parts().session.query_for<metadata::ScheduleListing>(
+      metadata::SchedulesQuery{});
+  if (!listed && !listed.error().is(Code::kDenied)) co_return fail(listed.error());
+  if (!listed || listed->value.schedules.empty()) co_return std::move(status);
+  status.schedules = std::move(listed->value.schedules);
+  CO_TRY(time, co_await client.cluster_time());
+  status.schedules_at = time.stamp;
+  co_return std::move(status);
+}
+
+}  // namespace dogfs::procedures

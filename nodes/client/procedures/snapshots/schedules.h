@@ -1,0 +1,21 @@
+#pragma once
+// The calls that set and read schedules, and that record runs of backups. For administrators.
+// Changes give kUnsupported below cluster version 18, and may give kUnknown.
+
+#include <string>
+#include <vector>
+
+#include "nodes/client/client.h"
+
+namespace dogfs::procedures {
+
+// kNotFound, kPrecondition: the path is no directory; kInvalid.
+Task<Result<void>> schedule_snapshots(nodes::Client& client, metadata::ScheduleSnapshots schedule);
+Task<Result<void>> remove_schedule(nodes::Client& client, metadata::RemoveSchedule schedule);
+// Call it when a run begins and when it ends. Long texts are cut.
+Task<Result<void>> record_backup_run(nodes::Client& client, metadata::RecordBackupRun run);
+
+// Client::cluster_status() with the schedules. A user is shown none.
+Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client);
+
+}  // namespace dogfs::procedures
