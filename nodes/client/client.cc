@@ -348,6 +348,10 @@ Task<Result<Changed>> Client::set_strategy(placement::StrategyKind strategy) {
   return change(*session_, metadata::SetStrategy{strategy});
 }
 
+Task<Result<Changed>> Client::set_stand_ins(bool allowed) {
+  return change(*session_, metadata::SetStandIns{allowed});
+}
+
 Task<Result<Changed>> Client::set_inline_bytes(uint32_t bytes) {
   return change(*session_, metadata::SetInlineBytes{bytes});
 }

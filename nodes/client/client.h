@@ -222,6 +222,8 @@ class Client {
   Task<Result<Changed>> set_trash(uint64_t seconds);
   // How chunk servers are chosen for shards from now on. kUnknown.
   Task<Result<Changed>> set_strategy(placement::StrategyKind strategy);
+  // Whether puts store replicas while too few chunk servers answer for their storage policy.
+  Task<Result<Changed>> set_stand_ins(bool allowed);
   // The size up to which clients that start later put files inline. kInvalid, kUnknown.
   Task<Result<Changed>> set_inline_bytes(uint32_t bytes);
   // Of a directory; what it holds already may be more. kNotFound, kPrecondition, kUnknown.

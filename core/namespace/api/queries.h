@@ -210,6 +210,7 @@ struct Counters {
   uint64_t packed_bytes = 0;        // that files have in blocks of packs, sealed or not
   uint64_t block_bytes = 0;         // of sealed blocks in use, each counted once
   uint64_t known_blocks = 0;        // of them, those that new files may share by their digests
+  uint64_t stand_in_blocks = 0;     // sealed blocks whose replicas await their conversion
   bool operator==(const Counters&) const = default;
 };
 
@@ -223,6 +224,7 @@ struct ClusterSettings {
   uint32_t inline_bytes = 0;   // files up to here live in their inode
   uint64_t trash_seconds = 0;  // how long what is removed is kept
   placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
+  bool refuses_stand_ins = false;  // see SetStandIns
   bool operator==(const ClusterSettings&) const = default;
 };
 
@@ -258,6 +260,8 @@ struct ClusterStatus {
     fields(24, "block_bytes_used", counters.block_bytes);
     fields(25, "known_blocks", counters.known_blocks);
     fields(26, "strategy", settings.strategy);
+    fields(60, "refuses_stand_ins", settings.refuses_stand_ins);
+    fields(61, "stand_in_blocks", counters.stand_in_blocks);
   }
   bool operator==(const ClusterStatus&) const = default;
 };

@@ -569,6 +569,8 @@ Result<SlotRow> decode(std::string_view bytes) {
 // The state of an import, 0 without one. The last has its steps behind the number of rows.
 constexpr uint8_t kImporting = 1;
 constexpr uint8_t kChecking = 2;
+constexpr uint64_t kServesMountsFlag = 1;
+constexpr uint64_t kRefusesStandInsFlag = 2;
 
 std::string encode(const SettingsRow& row_of_cluster) {
   const ClusterSettings& settings = row_of_cluster.settings;
@@ -586,7 +588,9 @@ std::string encode(const SettingsRow& row_of_cluster) {
     out.u8(static_cast<uint8_t>(settings.strategy));
   if (row_of_cluster.rolled_back_from) out.id(row_of_cluster.rolled_back_from);
   if (row_of_cluster.former_inline_bytes > 0) out.u32(row_of_cluster.former_inline_bytes);
-  if (row_of_cluster.serves_mounts) out.u64(1);
+  const uint64_t flags = (row_of_cluster.serves_mounts ? kServesMountsFlag : 0) |
+                         (settings.refuses_stand_ins ? kRefusesStandInsFlag : 0);
+  if (flags != 0) out.u64(flags);
   return std::move(out).take();
 }
 
@@ -624,8 +628,12 @@ Result<SettingsRow> decode(std::string_view bytes) {
         row.former_inline_bytes > limits::kInlineBytesMax)
       in.refuse();
   }
-  row.serves_mounts = in.plain().remaining() > 0;
-  if (row.serves_mounts && in.plain().u64() != 1) in.refuse();
+  if (in.plain().remaining() > 0) {
+    const uint64_t flags = in.plain().u64();
+    if (flags == 0 || flags > (kServesMountsFlag | kRefusesStandInsFlag)) in.refuse();
+    row.serves_mounts = (flags & kServesMountsFlag) != 0;
+    row.settings.refuses_stand_ins = (flags & kRefusesStandInsFlag) != 0;
+  }
   return in.finish(row, "settings");
 }
 

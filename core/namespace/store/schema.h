@@ -265,6 +265,8 @@ struct BlockRow {
   InodeId known_in = {};  // the directory that knows it by its digest (KnownRow); 0: none
   bool disowned = false;  // somebody read bytes that have another digest: none knows it any more
   bool moved = false;     // of a pack: some of what files had in it was moved to another block
+  // Of stand-in replicas (core/placement/stand_in.h): the storage policy to convert them to.
+  std::optional<placement::Policy> stands_in_for = std::nullopt;
 
   bool is_garbage() const { return state == BlockState::kGarbage || state == BlockState::kOrdered; }
   bool unsealed() const { return state == BlockState::kAppending || state == BlockState::kSealing; }

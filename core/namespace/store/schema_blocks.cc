@@ -22,6 +22,8 @@ constexpr uint8_t kKnownBit = 8;
 constexpr uint8_t kDisownedBit = 16;
 constexpr uint8_t kMovedBit = 32;  // and there is no digest
 constexpr uint8_t kContentBits = 63;
+// Begins an optional field at the end of the row.
+constexpr uint8_t kStandInTail = 1;
 // Of a former generation.
 constexpr uint8_t kOrderedBit = 1;
 constexpr uint8_t kClockBit = 2;
@@ -196,6 +198,7 @@ std::string encode(const BlockRow& block) {
   if (block.append) put_append(out, *block.append);
   if (block.digest) out.raw(block.digest->view());
   if (block.known_in) put_id(out, block.known_in);
+  if (block.stands_in_for) out.u8(kStandInTail).u16(block.stands_in_for->code());
   return std::move(out).take();
 }
 
@@ -234,6 +237,10 @@ Result<BlockRow> decode(std::string_view bytes) {
   if ((second & kKnownBit) != 0) row.known_in = in.id<InodeId>();
   if ((second & kKnownBit) != 0 && !row.known_in) in.refuse();
   row.disowned = content && (second & kDisownedBit) != 0;
+  if (in.good() && in.plain().remaining() > 0) {
+    if (in.plain().u8() != kStandInTail) in.refuse();
+    row.stands_in_for = in.policy();
+  }
   return in.finish(std::move(row), "block");
 }
 

@@ -40,6 +40,8 @@ void count_row(Counters& counters, const key::Parsed& key, std::string_view valu
     if (block.has_log()) count(counters.append_blocks, sign);
     count(counters.former_generations, sign, block.append->former.size());
   }
+  if (block.state == BlockState::kSealed && block.stands_in_for)
+    count(counters.stand_in_blocks, sign);
   const bool narrow = block.durable_shards() < block.policy.width();
   if (block.state == BlockState::kSealed && narrow) count(counters.blocks_below_full_width, sign);
 }

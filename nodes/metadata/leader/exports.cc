@@ -21,7 +21,8 @@ metadata::BeginImport settings_of(const metadata::SettingsRow& row) {
           .next_node = row.next_node,
           .strategy = row.settings.strategy,
           .former_inline_bytes = row.former_inline_bytes,
-          .serves_mounts = row.serves_mounts};
+          .serves_mounts = row.serves_mounts,
+          .refuses_stand_ins = row.settings.refuses_stand_ins};
 }
 
 }  // namespace

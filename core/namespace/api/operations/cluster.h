@@ -182,6 +182,13 @@ struct SetStrategy {
   bool operator==(const SetStrategy&) const = default;
 };
 
+// Whether new blocks may be stored as stand-in replicas (core/placement/stand_in.h).
+struct SetStandIns {
+  bool allowed = false;
+  void describe(auto& fields) { fields(1, "allowed", allowed); }
+  bool operator==(const SetStandIns&) const = default;
+};
+
 // The inline size that clients are told when they register from now on. Earlier clients keep
 // theirs, so the cluster goes on accepting the largest size that it ever had.
 struct SetInlineBytes {
@@ -235,6 +242,7 @@ struct BeginImport {
   uint32_t former_inline_bytes = 0;  // as in SettingsRow
   std::optional<ImportTarget> target = {};
   bool serves_mounts = false;  // as in SettingsRow
+  bool refuses_stand_ins = false;
   void describe(auto& fields) {
     fields(1, "cluster", cluster);
     fields(2, "incarnation", incarnation);
@@ -248,6 +256,7 @@ struct BeginImport {
     fields(10, "strategy", strategy);
     fields(11, "former_inline_bytes", former_inline_bytes);
     fields(12, "serves_mounts", serves_mounts);
+    fields(60, "refuses_stand_ins", refuses_stand_ins);
     fields(90, "target", target);
   }
   bool operator==(const BeginImport&) const = default;

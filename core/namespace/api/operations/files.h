@@ -56,11 +56,16 @@ struct AllocateBlocks {
   Epoch epoch;
   uint64_t file_offset = 0;
   std::vector<uint64_t> lengths;  // at most limits::kBlocksPerAllocation
+  // From kAgingVersion on: the writer follows BlocksAllocated::policy (placement/stand_in.h).
+  bool takes_stand_in = false;
+  std::vector<NodeId> failed{};  // servers for want of which a block failed a moment ago
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "epoch", epoch);
     fields(3, "file_offset", file_offset);
     fields(4, "lengths", lengths, limits::kBlocksPerAllocation);
+    fields(60, "takes_stand_in", takes_stand_in);
+    fields(61, "failed", failed, limits::kShardsMax);
   }
   bool operator==(const AllocateBlocks&) const = default;
 };

@@ -63,9 +63,12 @@ struct UploadStarted {
 struct BlocksAllocated {
   placement::Policy policy;
   std::vector<PlacedBlock> blocks;
+  // If the blocks fail, so many servers are enough for stand-ins. 0: there are no stand-ins.
+  uint32_t stand_in_servers = 0;
   void describe(auto& fields) {
     fields(1, "policy", policy);
     fields(2, "blocks", blocks, limits::kBlocksPerAllocation);
+    fields(60, "stand_in_servers", stand_in_servers);
   }
   bool operator==(const BlocksAllocated&) const = default;
 };

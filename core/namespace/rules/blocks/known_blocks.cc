@@ -86,7 +86,7 @@ InodeId volume_of(const Tables& tables, InodeId directory) {
 void know_block(Tables& tables, FileHandle file, BlockId id) {
   auto block = tables.block(id);
   CHECK(block.has_value(), "block {} of an upload is gone", id);
-  if (!block->digest || block->known_in || block->disowned) return;
+  if (!block->digest || block->known_in || block->disowned || block->stands_in_for) return;
   if (!is_whole(tables, *block)) return;
   const InodeId volume = volume_of(tables, file.home);
   if (!volume) return;

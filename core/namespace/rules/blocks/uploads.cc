@@ -6,6 +6,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/stand_ins.h"
 #include "core/namespace/rules/blocks/block_copy.h"
 #include "core/namespace/rules/blocks/blocks.h"
 #include "core/namespace/rules/blocks/garbage.h"
@@ -19,6 +20,7 @@
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/pins.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/placement/stand_in.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -150,14 +152,15 @@ Result<size_t> kept_extents(const Tables& tables, const FileRow& row,
 }
 
 PlacedBlock allocate(Tables& tables, FileHandle file, const std::vector<NodeId>& servers,
-                     FileRow& row, uint64_t length) {
+                     const placement::Policy& policy, FileRow& row, uint64_t length) {
   BlockRow block{.state = BlockState::kOpen,
-                 .policy = row.policy,
+                 .policy = policy,
                  .generation = Generation(1),
                  .placement_version = PlacementVersion(1),
                  .length = length,
                  .shards = {},
                  .cell_bytes = row.cell_bytes};
+  if (policy != row.policy) block.stands_in_for = row.policy;
   for (const NodeId server : servers) block.shards.push_back({.node = server});
   const BlockId id = tables.new_block(slot_of(file.file));
   tables.put(id, block);
@@ -314,19 +317,28 @@ Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& 
                 "another directory");
   }
   const uint64_t first = tables.slot(slot).next_block;
+  const bool may_stand_in =
+      operation.takes_stand_in && allows_stand_ins(tables.settings().settings);
+  const auto answering =
+      may_stand_in ? placement::map_for_stand_ins(tables.map(), row.policy, operation.failed)
+                   : std::nullopt;
+  const placement::Policy policy = answering ? placement::stand_in_policy(row.policy) : row.policy;
   std::vector<std::vector<NodeId>> servers;
   placement::Planned planned;
   for (size_t i = 0; i < operation.lengths.size(); ++i) {
     const uint64_t seed = uint64_t{slot.value} << kCounterBits | (first + i);
     TRY(choice,
-        placement::place_block(tables.strategy(), tables.map(), row.policy,
+        placement::place_block(tables.strategy(), answering ? *answering : tables.map(), policy,
                                {.seed = seed, .bytes = operation.lengths[i], .planned = &planned}));
     servers.push_back(std::move(choice));
   }
   give_back(tables, entry, operation.file, row, kept);
-  BlocksAllocated reply{.policy = row.policy, .blocks = {}};
+  BlocksAllocated reply{.policy = policy, .blocks = {}};
+  const uint32_t fewest = placement::servers_for_put(tables.map(), policy, may_stand_in);
+  if (fewest < policy.min_shards()) reply.stand_in_servers = fewest;
   for (size_t i = 0; i < operation.lengths.size(); ++i) {
-    reply.blocks.push_back(allocate(tables, operation.file, servers[i], row, operation.lengths[i]));
+    reply.blocks.push_back(
+        allocate(tables, operation.file, servers[i], policy, row, operation.lengths[i]));
   }
   tables.put(operation.file, row);
   return reply;

@@ -353,6 +353,17 @@ Response apply(Tables& tables, const EntryContext& entry, const SetStrategy& ope
   return Done{};
 }
 
+Response apply(Tables& tables, const EntryContext& entry, const SetStandIns& operation) {
+  if (entry.asker != nullptr) {
+    return fail(Code::kDenied, "user {} is not allowed to turn stand-in replicas on or off",
+                shown(entry.asker->user));
+  }
+  SettingsRow row = tables.settings();
+  row.settings.refuses_stand_ins = !operation.allowed;
+  tables.put(row);
+  return Done{};
+}
+
 Response apply(Tables& tables, const EntryContext& entry, const SetInlineBytes& operation) {
   if (entry.asker != nullptr) {
     return fail(Code::kDenied, "user {} is not allowed to change the inline size",

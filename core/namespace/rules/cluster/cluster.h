@@ -35,6 +35,7 @@ Result<> check_understands(const placement::Node& node, uint32_t version);
 
 // The one that an operator sends, in a session.
 Response apply(Tables& tables, const EntryContext& entry, const SetStrategy& operation);
+Response apply(Tables& tables, const EntryContext& entry, const SetStandIns& operation);
 Response apply(Tables& tables, const EntryContext& entry, const SetInlineBytes& operation);
 
 Response apply(Tables& tables, const EntryContext& entry, const CreateCluster& operation);

@@ -249,6 +249,8 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   settings.trash_seconds = std::min(operation.trash_seconds, limits::kTrashSecondsMax);
   if (MUTANT("M480")) settings.trash_seconds = 0;  // the trash is emptied after an import
   settings.strategy = operation.strategy;
+  settings.refuses_stand_ins =
+      operation.refuses_stand_ins && settings.cluster_version >= kAgingVersion;
   row.serves_mounts = operation.serves_mounts;
   row.trash_clock = operation.trash_clock;
   row.importing = true;

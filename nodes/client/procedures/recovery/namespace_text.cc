@@ -259,6 +259,7 @@ Result<json> block_line(const key::Parsed& key, std::string_view value) {
   if (row.known_in) line["known_in"] = hex(row.known_in);
   if (row.disowned) line["disowned"] = true;
   if (row.moved) line["moved"] = true;
+  if (row.stands_in_for) line["stands_in_for"] = row.stands_in_for->text();
   return line;
 }
 
@@ -471,6 +472,7 @@ ImportedRow block_row(const Line& line) {
   if ((row.known_in || row.disowned) && !row.digest)
     throw Malformed{"is missing, though the block is known by it or disowned", "sha256"};
   row.moved = line.value("moved", false);
+  if (line.contains("stands_in_for")) row.stands_in_for = policy_of(line.at("stands_in_for"));
   if (row.moved && row.digest) throw Malformed{"is given, but blocks of packs have none", "sha256"};
   return {key::block(id_at<BlockId>(line, "id")), encode(row)};
 }
@@ -583,6 +585,7 @@ json export_header(const BeginImport& settings) {
   if (settings.former_inline_bytes > 0)
     header["former_inline_bytes"] = settings.former_inline_bytes;
   if (settings.serves_mounts) header["serves_mounts"] = true;
+  if (settings.refuses_stand_ins) header["refuses_stand_ins"] = true;
   return header;
 }
 
@@ -605,7 +608,8 @@ Result<BeginImport> read_export_header(const json& object) {
         .next_node = integer<uint32_t>(line.at("next_node")),
         .strategy = *strategy,
         .former_inline_bytes = integer<uint32_t>(line.value("former_inline_bytes", json(0U))),
-        .serves_mounts = line.value("serves_mounts", false)};
+        .serves_mounts = line.value("serves_mounts", false),
+        .refuses_stand_ins = line.value("refuses_stand_ins", false)};
   });
 }
 
