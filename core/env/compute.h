@@ -4,6 +4,7 @@
 // the bytes it touches.
 
 #include <exception>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <type_traits>
@@ -28,6 +29,11 @@ class Compute {
   // simulated processor has to be told, so that the work takes time.
   virtual void acts_on(size_t /*message_bytes*/) {}
   virtual void serves_request() {}
+  // A function for offload() that tells how long this processor takes for a fixed piece of work:
+  // some 20 ms, whatever waits in the event loop. Zero: it cannot be measured.
+  virtual std::function<Duration()> speed_test() {
+    return [] { return Duration(); };
+  }
 };
 
 // offload() on a pool that a world keeps for itself (its disk's).

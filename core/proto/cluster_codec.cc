@@ -209,6 +209,8 @@ void encode(const DiskReports& reports, ServerDisks& out) {
   out.set_overloaded(reports.overloaded);
   out.set_round_trip_us(reports.round_trip_us);
   out.set_usual_round_trip_us(reports.usual_round_trip_us);
+  out.set_transfer_us(reports.transfer_us);
+  out.set_usual_transfer_us(reports.usual_transfer_us);
 }
 
 DiskReports decode(const ServerDisks& message) {
@@ -223,6 +225,8 @@ DiskReports decode(const ServerDisks& message) {
   reports.overloaded = message.overloaded();
   reports.round_trip_us = message.round_trip_us();
   reports.usual_round_trip_us = message.usual_round_trip_us();
+  reports.transfer_us = message.transfer_us();
+  reports.usual_transfer_us = message.usual_transfer_us();
   for (const auto& disk : message.disks()) reports.disks.push_back(to_report(disk));
   return reports;
 }

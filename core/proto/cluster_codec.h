@@ -119,6 +119,8 @@ struct DiskReports {
   bool overloaded = false;     // it has refused requests for overload in the last seconds
   uint32_t round_trip_us = 0;  // on its quickest path; 0: not known
   uint32_t usual_round_trip_us = 0;  // of its peers
+  uint32_t transfer_us = 0;          // of a test transfer, if it is why the server is slow
+  uint32_t usual_transfer_us = 0;
   bool operator==(const DiskReports&) const = default;
 };
 

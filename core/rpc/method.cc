@@ -45,6 +45,7 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kDrainDisk,          "drain_disk",           kChunk,    kOperators},
     {Method::kChunkStatus,        "chunk_status",         kChunk,    kOperators},
     {Method::kChunkPing,          "chunk_ping",           kChunk,    kChunk},
+    {Method::kShardLate,          "shard_late",           kChunk,    kBlockUsers},
     {Method::kAppendRecord,       "append_record",        kChunk,    kBlockUsers},
     {Method::kAppendLength,       "append_length",        kChunk,    kBlockUsers},
     {Method::kAppendStore,        "append_store",         kChunk,    kChunk},

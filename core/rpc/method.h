@@ -38,7 +38,8 @@ enum class Method : uint16_t {
   kBlockRebuild = 307,
   kDrainDisk = 310,
   kChunkStatus = 311,  // whether the leader knows all that this server knows
-  kChunkPing = 315,    // has no request and no reply; for the round trip
+  kChunkPing = 315,    // for the round trip; the reply has the bulk of the request
+  kShardLate = 640,    // one way, without a request: a shard held its block up
 
   // Append blocks on chunk servers, 32x.
   kAppendRecord = 320,

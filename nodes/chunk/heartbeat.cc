@@ -125,7 +125,8 @@ Heartbeat::Heartbeat(Env& env, const Parts& parts, Registration registration)
       streams_([this](Address server) { return exchange_work(std::move(server)); }),
       pulses_(env, leaders_, kInterval),
       disk_probes_(env, parts.disks),
-      link_probes_(env, parts.rpc, map_, registration_.node) {
+      link_probes_(env, parts.rpc, map_, registration_.node),
+      transfer_probes_(env, parts.rpc, link_probes_) {
   report_soon();
 }
 
@@ -137,6 +138,7 @@ void Heartbeat::report_soon() {
 void Heartbeat::register_with(rpc::Server& server) {
   server_ = &server;
   LinkProbes::register_with(server);
+  transfer_probes_.register_with(server);
   server.handle_directly(rpc::Method::kChunkStatus,
                          [this](const rpc::Call&, rpc::Responder respond) {
                            proto::ChunkStatusReply reply;
@@ -160,6 +162,7 @@ Task<> Heartbeat::keep(Nursery& children, Result<void>& ended) {
   children.spawn(count_again());
   children.spawn(disk_probes_.run());
   children.spawn(link_probes_.run());
+  children.spawn(transfer_probes_.run());
   co_await witness_.recall();
   children.spawn(witness_.run());
   for (;;) {
@@ -269,12 +272,14 @@ Task<Result<void>> Heartbeat::send(proto::HeartbeatRequest request) {
   changes_told_ = changes;
   pulses_.answered(request, reply);
   take_slow_disks(reply);
+  transfer_probes_.take(reply);
   if (reply.tenure() == 0) take_work(told, reply);
   co_return take(reply);
 }
 
 void Heartbeat::tell_latencies(proto::HeartbeatRequest& request) const {
   request.set_round_trip_us(proto::microseconds_of(link_probes_.round_trip()));
+  transfer_probes_.tell(request);
   for (size_t i = 0; i < parts_.disks.count(); ++i) {
     proto::DiskStatus& disk = *request.mutable_disks(static_cast<int>(i));
     disk.set_latency_us(proto::microseconds_of(disk_probes_.latency(i)));

@@ -28,6 +28,7 @@
 #include "nodes/chunk/group_leaders.h"
 #include "nodes/chunk/latency/disk_probes.h"
 #include "nodes/chunk/latency/link_probes.h"
+#include "nodes/chunk/latency/transfer_probes.h"
 #include "nodes/chunk/pulses.h"
 #include "nodes/chunk/shard_verdicts.h"
 #include "nodes/chunk/work_streams.h"
@@ -185,6 +186,7 @@ class Heartbeat {
   Pulses pulses_;
   DiskProbes disk_probes_;
   LinkProbes link_probes_;
+  TransferProbes transfer_probes_;
   Sums sums_;                   // of the report under way
   std::optional<Sums> untold_;  // of the last whole report to the groups' leaders
   uint64_t reports_ = 0;

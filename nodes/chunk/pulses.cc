@@ -29,7 +29,7 @@ uint64_t is_long(uint32_t latency_us) {
 uint64_t digest_of_condition(const proto::HeartbeatRequest& heartbeat) {
   Digest digest;
   digest.add(uint64_t{heartbeat.doubts() > 0}).add(uint64_t{heartbeat.report_due()});
-  digest.add(is_long(heartbeat.round_trip_us()));
+  digest.add(is_long(heartbeat.round_trip_us())).add(is_long(heartbeat.transfer_us()));
   for (const proto::DiskStatus& disk : heartbeat.disks())
     digest.add(std::string_view(disk.failure()))
         .add(std::string_view(disk.no_room()))

@@ -36,7 +36,9 @@ Finding slow_server(const Node& node, const proto::DiskReports& report) {
   const bool links = node.slow == Slowness::kLinks;
   const auto disk = std::ranges::find_if(report.disks, &proto::DiskReport::slow);
   std::string figures;
-  if (links)
+  if (links && report.transfer_us > 0)
+    figures = comparison("a test transfer", report.transfer_us, report.usual_transfer_us);
+  else if (links)
     figures = comparison("a round trip", report.round_trip_us, report.usual_round_trip_us);
   else if (disk != report.disks.end())
     figures = comparison(*disk);

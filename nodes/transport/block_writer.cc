@@ -17,6 +17,11 @@ constexpr size_t kLargeCellBytes = 16 * limits::kKiB;
 constexpr Duration kLateMargin = 100ms;
 // While bytes still come, a server is late that has had no room and no progress for this long.
 constexpr Duration kLateWithoutRoom = 400ms;
+// A shard is reported to its server if it took twice as long as half of the shards, and this much
+// more.
+constexpr Duration kReportedMargin = 20ms;
+// The most that joins a server's queue at once. A replica gets all bytes of a wide stripe.
+constexpr size_t kPushedBytesMax = 2 * limits::kMiB;
 
 size_t half_of(size_t shards) { return std::max<size_t>(1, shards / 2); }
 
@@ -118,10 +123,15 @@ void BlockWriter::push(Encoded encoded) {
 
 Task<Result<void>> BlockWriter::write(Buffer stripes) {
   if (!check_enough()) CO_TRY_VOID(co_await move_failed());
-  const size_t bytes = stripes.size();
-  push(co_await encode(std::move(stripes)));
-  written_ += bytes;
-  co_return co_await wait_for_room();
+  const size_t step = std::max<size_t>(1, kPushedBytesMax / format_.shape.cell_bytes) *
+                      format_.shape.stripe_bytes();
+  for (size_t at = 0; at < stripes.size(); at += step) {
+    const size_t bytes = std::min(step, stripes.size() - at);
+    push(co_await encode(stripes.slice(at, bytes)));
+    written_ += bytes;
+    CO_TRY_VOID(co_await wait_for_room());
+  }
+  co_return Result<void>();
 }
 
 // The checksums are computed here: a repair's few cells are not worth another thread.
@@ -154,6 +164,9 @@ Task<Result<void>> BlockWriter::wait_for_room() {
     if (std::ranges::none_of(senders_, full)) co_return Result<void>();
     co_await changed_.wait_for(std::min(shortest_patience(), kLateWithoutRoom) / 4);
     if (move_) co_await move_late(laggards(since, kLateWithoutRoom));
+    if (env_.now() >= std::max(since + lag_, stand_in_due()))
+      for (const auto& sender : senders_)
+        if (full(sender)) sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
     give_up_laggards(since);
   }
 }
@@ -220,6 +233,7 @@ Task<Result<void>> BlockWriter::move_failed() {
 
 void BlockWriter::end() {
   ended_at_ = env_.now();
+  ended_ = true;
   for (const auto& sender : senders_) sender->end(written_);
 }
 
@@ -238,9 +252,43 @@ Task<Result<metadata::CommittedBlock>> BlockWriter::settle() {
       if (sender->state() == ShardSender::State::kSending) late.push_back(sender.get());
     co_await move_late(std::move(late));
   }
+  report_late_shards();
   for (const auto& sender : senders_)
     sender->give_up_laggard({Code::kUnavailable, "it was not durable when enough others were"});
   co_return committed();
+}
+
+void BlockWriter::report_late_shards() {
+  const Instant half = durable_at(half_of(senders_.size() + 1));
+  if (half == kNever) return;
+  for (const auto& sender : senders_)
+    if (sender->state() == ShardSender::State::kDurable &&
+        sender->durable_at() > half + (half - ended_at_) + kReportedMargin)
+      sender->report_late();
+}
+
+// When the servers that are waited for have been unresponsive for `lag`, while the other servers
+// would be enough for stand-ins. Otherwise kNever.
+Instant BlockWriter::stand_in_due() const {
+  if (format_.stand_in_servers == 0) return kNever;
+  size_t others = 0;
+  Instant progress = Instant::min();
+  for (const auto& sender : senders_) {
+    if (sender->state() == ShardSender::State::kGivenUp) continue;
+    progress = std::max(progress, sender->last_progress());
+    const bool has_room = !ended_ && sender->queued_bytes() < format_.queue_bytes;
+    if (has_room || sender->state() == ShardSender::State::kDurable) ++others;
+  }
+  return others < format_.stand_in_servers ? kNever : progress + lag_;
+}
+
+std::vector<NodeId> BlockWriter::failed_servers() const {
+  std::vector<NodeId> servers;
+  for (size_t i = 0; i < senders_.size(); ++i)
+    if (senders_[i]->state() == ShardSender::State::kGivenUp &&
+        !senders_[i]->failure().is(Code::kNoSpace))
+      servers.push_back(placed_.shards[i].node);
+  return servers;
 }
 
 // When so many shards were durable; kNever before they are.
@@ -256,7 +304,8 @@ Instant BlockWriter::durable_at(size_t shards) const {
 // Until when the last of the shards that are not durable are waited for; kNever before enough are.
 Instant BlockWriter::waited_for_until() const {
   const Instant enough = durable_at(needed());
-  if (enough == kNever || MUTANT("M17")) return enough;
+  if (enough == kNever) return stand_in_due();
+  if (MUTANT("M17")) return enough;
   Duration longest{};
   for (const auto& sender : senders_)
     if (sender->state() == ShardSender::State::kSending)

@@ -25,7 +25,7 @@
 
 namespace dogfs::nodes {
 
-// What stays the same for all blocks of a file.
+// The properties that all blocks of one allocation share.
 struct BlockFormat {
   ClusterId cluster;
   placement::Policy policy;
@@ -37,6 +37,9 @@ struct BlockFormat {
   size_t queue_bytes = 4 * limits::kMiB;  // wait for one server; then the writer waits, too
   bool spares = false;  // a server without progress is given up even if no other is left
   placement::RoomUse room_use = placement::RoomUse::kNewData;
+  // Not 0: the owner can write a failed block again on so many servers. Then even a needed server
+  // is given up after `lag` without progress.
+  size_t stand_in_servers = 0;
 };
 
 class BlockWriter {
@@ -70,6 +73,9 @@ class BlockWriter {
   void stop();
 
   const metadata::PlacedBlock& placed() const { return placed_; }
+  const BlockFormat& format() const { return format_; }
+  // The servers that were given up, but not for a full disk.
+  std::vector<NodeId> failed_servers() const;
   // The durable shards that a commit needs.
   size_t required() const;
 
@@ -97,6 +103,8 @@ class BlockWriter {
   Instant durable_at(size_t shards) const;
   Instant late_at() const;
   Instant waited_for_until() const;
+  Instant stand_in_due() const;
+  void report_late_shards();
   Result<void> check_enough() const;
   size_t count(ShardSender::State state) const;
   size_t needed() const;
@@ -111,6 +119,7 @@ class BlockWriter {
   std::vector<std::unique_ptr<ShardSender>> senders_;  // of the shards that were placed
   uint64_t written_ = 0;                               // bytes of the block
   Instant ended_at_;
+  bool ended_ = false;
   MoveShards move_;  // empty once it was called
   size_t moved_ = 0;
 };

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/base/limits.h"
 #include "core/base/time.h"
 
 namespace dogfs::nodes {
@@ -21,6 +22,7 @@ class ServerHealth {
     failures_.erase(server);
     slow_.erase(server);
     laggards_.erase(server);
+    missed_.erase(server);
   }
   // A block was settled without it, because it held the others up.
   void lagged(NodeId server, Instant now) { laggards_[server] = now; }
@@ -28,6 +30,8 @@ class ServerHealth {
   void was_slow(NodeId server, Instant now) { slow_[server] = now; }
   // It did not answer as the primary of an append block, or its replica held such a block up.
   void stalled_appends(NodeId server, Instant now) { stalls_[server] = now; }
+  // A block failed for want of this server.
+  void was_missed(NodeId server, Instant now) { missed_[server] = now; }
 
   bool doubtful(NodeId server, Instant now) const { return recent(failures_, server, now); }
   bool laggard(NodeId server, Instant now) const { return recent(laggards_, server, now); }
@@ -44,6 +48,13 @@ class ServerHealth {
       if (now - when < kStallMemory) servers.push_back(server);
     return servers;
   }
+  std::vector<NodeId> missed_servers(Instant now) const {
+    std::vector<NodeId> servers;
+    for (const auto& [server, when] : missed_)
+      if (now - when < kMissMemory && servers.size() < limits::kShardsMax)
+        servers.push_back(server);
+    return servers;
+  }
   bool doubtful_for_reads(NodeId server, Instant now) const {
     return doubtful(server, now) || recent(slow_, server, now);
   }
@@ -58,6 +69,7 @@ class ServerHealth {
  private:
   static constexpr Duration kMemory = 5s;
   static constexpr Duration kStallMemory = 30s;
+  static constexpr Duration kMissMemory = 15s;
   static constexpr Duration kHedgeFloor = 50ms;
   static constexpr size_t kRemembered = 128;
   static constexpr size_t kEnough = 16;
@@ -72,6 +84,7 @@ class ServerHealth {
   std::map<NodeId, Instant> slow_;
   std::map<NodeId, Instant> laggards_;
   std::map<NodeId, Instant> stalls_;
+  std::map<NodeId, Instant> missed_;
   std::array<Duration, kRemembered> latencies_{};  // a ring
   size_t seen_ = 0;
   Duration exceeded_by_few_{};  // by one in twenty of latencies_, from time to time

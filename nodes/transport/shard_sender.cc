@@ -80,6 +80,7 @@ void ShardSender::give_up_laggard(Error why) {
   if (state_ == State::kSending && !renewing_) {
     health_.failed(target_.server, env_.now());
     health_.lagged(target_.server, env_.now());
+    report_late();
   }
   give_up(std::move(why));
 }
@@ -87,6 +88,11 @@ void ShardSender::give_up_laggard(Error why) {
 void ShardSender::withdraw() {
   give_up_laggard({Code::kUnavailable, "it was late, and its shard went to another server"});
   state_ = State::kGivenUp;
+}
+
+void ShardSender::report_late() {
+  if (rpc_.is_connected(target_.address))
+    rpc_.send(target_.address, rpc::Method::kShardLate, Buffer());
 }
 
 Duration ShardSender::patience() const {

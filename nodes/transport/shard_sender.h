@@ -73,6 +73,8 @@ class ShardSender {
   void give_up_laggard(Error why);
   // The shard has gone to another server. It is given up here, even if it became durable meanwhile.
   void withdraw();
+  // Tells the server that its shard held the block up, so that the server measures its links.
+  void report_late();
 
   enum class State { kSending, kDurable, kGivenUp };
   State state() const { return state_; }

@@ -60,6 +60,12 @@ class Process::ModelledCompute final : public Compute {
   void acts_on(size_t message_bytes) override {
     if (Processor* processor = process_.processor()) processor->handled(message_bytes);
   }
+  std::function<Duration()> speed_test() override {
+    const Processor* processor = process_.processor();
+    const Duration time =
+        20ms * std::max<int64_t>(processor == nullptr ? 1 : processor->slowdown(), 1);
+    return [time] { return time; };
+  }
   void serves_request() override {
     if (Processor* processor = process_.processor()) processor->served();
   }

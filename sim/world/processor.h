@@ -53,6 +53,7 @@ class Processor {
   // From now on all work takes so many times its cost; with 0, no time.
   void set_slowdown(uint64_t slowdown) { slowdown_ = static_cast<int64_t>(slowdown); }
   Duration spent() const { return spent_; }
+  int64_t slowdown() const { return slowdown_; }
 
  private:
   void spend(Duration time);

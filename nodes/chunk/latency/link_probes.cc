@@ -22,8 +22,9 @@ constexpr Duration kPingHoldsFor = 3s;
 }  // namespace
 
 void LinkProbes::register_with(rpc::Server& server) {
-  server.handle_directly(rpc::Method::kChunkPing,
-                         [](const rpc::Call&, rpc::Responder respond) { respond(rpc::Reply{}); });
+  server.handle_directly(
+      rpc::Method::kChunkPing,
+      [](const rpc::Call& call, rpc::Responder respond) { respond(rpc::Reply{{}, call.bulk}); });
 }
 
 void LinkProbes::heartbeat_took(Duration time) {

@@ -39,9 +39,10 @@ class LinkProbes {
   void heartbeat_took(Duration time);
   // Absent before the first heartbeat.
   std::optional<Duration> round_trip() const;
+  // A few chunk servers whose links are not known to be slow.
+  std::vector<Address> peers() const;
 
  private:
-  std::vector<Address> peers() const;
   Task<> ping_peers(Nursery& children);
   Task<> ping(Address peer);
 

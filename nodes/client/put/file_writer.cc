@@ -7,6 +7,7 @@
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
 #include "nodes/client/read/block_check.h"
+#include "nodes/transport/server_health.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -34,8 +35,11 @@ ShardSender::Parts FileWriter::sender_parts() const {
 
 std::shared_ptr<BlockWriter> FileWriter::make_writer(metadata::PlacedBlock placed) {
   const BlockId id = placed.block;
-  auto writer = std::make_shared<BlockWriter>(sender_parts(), parts_.options.shard_lag, format_,
-                                              std::move(placed));
+  BlockFormat format = format_;
+  // A block that cannot be written again has to wait for its servers.
+  if (placed.length > write_memory() || attempts_ >= kAttemptsMax) format.stand_in_servers = 0;
+  auto writer = std::make_shared<BlockWriter>(sender_parts(), parts_.options.shard_lag,
+                                              std::move(format), std::move(placed));
   writer->on_late([this, id](std::vector<uint32_t> late, bool needed) {
     return move_late_shards(id, std::move(late), needed);
   });
@@ -43,15 +47,16 @@ std::shared_ptr<BlockWriter> FileWriter::make_writer(metadata::PlacedBlock place
 }
 
 Task<Result<WrittenBlocks>> FileWriter::write() {
-  CO_TRY_VOID(choose_format());
+  CO_TRY_VOID(choose_format(upload_.policy));
+  const size_t stripe = format_.shape.stripe_bytes();
+  batch_bytes_ = std::max<size_t>(1, kBatchBytes / stripe) * stripe;
   Result<void> stored;
   co_await nursery(parts_.env, [&](Nursery& children) { return store(children, stored); });
   CO_TRY_VOID(stored);
   co_return WrittenBlocks{committed_bytes_, deduplicated_bytes_, below_full_width_};
 }
 
-Result<void> FileWriter::choose_format() {
-  const placement::Policy& policy = upload_.policy;
+Result<void> FileWriter::choose_format(const placement::Policy& policy) {
   TRY(codec, ec::Codec::create(policy.data_shards(), policy.parity_shards()));
   format_ = {.cluster = parts_.rpc.identity().cluster,
              .policy = policy,
@@ -60,8 +65,6 @@ Result<void> FileWriter::choose_format() {
              .file = upload_.file};
   if (options_.write_memory) format_.queue_bytes = kShortQueueBytes;
   TRY_VOID(ec::StripeLayout::create(format_.shape, upload_.block_bytes));
-  const size_t stripe = format_.shape.stripe_bytes();
-  batch_bytes_ = std::max<size_t>(1, kBatchBytes / stripe) * stripe;
   return {};
 }
 
@@ -149,11 +152,20 @@ Task<Result<void>> FileWriter::allocate() {
 Task<Result<std::vector<metadata::PlacedBlock>>> FileWriter::place(uint64_t file_offset,
                                                                    std::vector<uint64_t> lengths) {
   const size_t count = lengths.size();
-  CO_TRY(allocated, co_await parts_.session.execute_for<metadata::BlocksAllocated>(
-                        metadata::AllocateBlocks{.file = upload_.file,
-                                                 .epoch = upload_.epoch,
-                                                 .file_offset = file_offset,
-                                                 .lengths = std::move(lengths)}));
+  CO_TRY(allocated,
+         co_await parts_.session.execute_for<metadata::BlocksAllocated>(
+             metadata::AllocateBlocks{.file = upload_.file,
+                                      .epoch = upload_.epoch,
+                                      .file_offset = file_offset,
+                                      .lengths = std::move(lengths),
+                                      .takes_stand_in = true,
+                                      .failed = parts_.health.missed_servers(parts_.env.now())}));
+  const placement::Policy& policy = allocated.value.policy;
+  if (policy != upload_.policy && !policy.replicated())
+    co_return fail(Code::kCorrupt, "the metadata server placed blocks as {}, not as {}",
+                   policy.text(), upload_.policy.text());
+  if (policy != format_.policy) CO_TRY_VOID(choose_format(policy));
+  format_.stand_in_servers = allocated.value.stand_in_servers;
   auto& blocks = allocated.value.blocks;
   const bool sound = blocks.size() == count && std::ranges::all_of(blocks, [&](const auto& block) {
                        return block.length > 0 && block.length <= upload_.block_bytes &&
@@ -196,7 +208,7 @@ Task<Result<void>> FileWriter::settle_oldest(Nursery& children) {
   if (auto enough = co_await write_to_spares(children, *settled); !enough)
     co_return co_await write_again(children, std::move(enough).error());
   const uint64_t length = settled->length;
-  const bool full_width = settled->shards.size() == format_.policy.width();
+  const bool full_width = settled->shards.size() == blocks_.front().writer->format().policy.width();
   if (blocks_.front().sum) settled->digest = blocks_.front().sum->digest();
   metadata::CommitBlocks commit{.file = upload_.file, .epoch = upload_.epoch, .blocks = {}};
   commit.blocks.push_back(std::move(*settled));
@@ -214,6 +226,9 @@ Task<Result<void>> FileWriter::settle_oldest(Nursery& children) {
 
 Task<Result<void>> FileWriter::write_again(Nursery& children, Error why) {
   for (;;) {
+    for (const Block& block : blocks_)
+      for (const NodeId server : block.writer->failed_servers())
+        parts_.health.was_missed(server, parts_.env.now());
     const bool kept = std::ranges::all_of(blocks_, &Block::kept);
     if (!kept || ++attempts_ > kAttemptsMax) co_return fail(std::move(why));
     parts_.env.log().info("a block is placed again: {}", why);

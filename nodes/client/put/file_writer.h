@@ -6,7 +6,8 @@
 // The bytes of blocks that are not committed are kept, at most ClientOptions::write_memory of them.
 // When a block cannot be written to enough servers, the writer goes back to it: this block and the
 // one behind it are placed anew and written again. A shard whose server is merely late goes to a
-// spare server, from the same bytes.
+// spare server, from the same bytes. The leader may answer with stand-in replicas
+// (core/placement/stand_in.h), so the blocks of a file can differ in their format.
 //
 // Where blocks are known by their content, each is gathered whole, and sent only when the metadata
 // says that it is not there already. One that is too large to be kept is sent in any case.
@@ -53,7 +54,7 @@ class FileWriter {
     std::optional<metadata::PlacedBlock> spares;  // of its late shards
   };
 
-  Result<void> choose_format();
+  Result<void> choose_format(const placement::Policy& policy);
   Task<> store(Nursery& children, Result<void>& stored);
   Task<Result<void>> store_all(Nursery& children);
   bool asks_first() const;
@@ -91,7 +92,7 @@ class FileWriter {
   PutSource& source_;
   const StoreOptions& options_;  // its size counts stored bytes
   const metadata::UploadStarted& upload_;
-  BlockFormat format_;
+  BlockFormat format_;                        // of the latest allocation
   size_t batch_bytes_ = 0;                    // whole stripes
   std::deque<Block> blocks_;                  // not committed, by offset
   std::deque<Block> gathered_;                // behind those, without a writer: to be asked for

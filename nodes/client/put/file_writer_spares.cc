@@ -52,7 +52,8 @@ Task<Result<void>> FileWriter::write_to_spares(Nursery& children,
                                                metadata::CommittedBlock& settled) {
   Block& block = blocks_.front();
   if (block.spares && block.kept) {
-    BlockFormat format = format_;
+    BlockFormat format = block.writer->format();
+    format.stand_in_servers = 0;
     format.needed = 1;
     format.spares = true;
     const Duration lag = parts_.options.shard_lag;

@@ -16,6 +16,7 @@ using placement::Slowness;
 constexpr size_t kWitnessesMin = 5;
 constexpr size_t kWitnessesMax = 16;
 constexpr uint32_t kLooksForWitnesses = 4;  // then they are called for
+constexpr Duration kTransfersComparedFor = 3s;
 
 }  // namespace
 
@@ -35,6 +36,9 @@ void SlowServers::hear(const placement::Node& node, const proto::HeartbeatReques
   Server& server = servers_[node.id];
   server.round_trip = proto::latency_of(request.round_trip_us());
   links_.hear({node.id}, {server.round_trip, node.slow == Slowness::kLinks}, env_.now());
+  server.transfer = proto::latency_of(request.transfer_us());
+  transfers_.hear({node.id}, {server.transfer, node.slow == Slowness::kLinks}, env_.now());
+  if (request.called_late() || transfers_.watched({node.id})) transfers_doubted_ = env_.now();
   server.disks.clear();
   for (const proto::DiskReport& disk : proto::disk_reports(request)) {
     const bool works = disk.failure.empty();
@@ -53,8 +57,10 @@ void SlowServers::judge() {
     const placement::Node* node = group_.state().cluster_map().find(server.first);
     return node == nullptr || node->state == placement::NodeState::kGone;
   });
-  links_.forget([this](Outliers::Subject subject) { return !servers_.contains(subject.server); });
-  links_.judge(env_.now());
+  for (Outliers* peers : {&links_, &transfers_}) {
+    peers->forget([this](Outliers::Subject subject) { return !servers_.contains(subject.server); });
+    peers->judge(env_.now());
+  }
   for (Outliers* peers : {&solid_disks_, &hard_disks_}) {
     peers->forget([&](Outliers::Subject subject) {
       const auto server = servers_.find(subject.server);
@@ -65,10 +71,17 @@ void SlowServers::judge() {
   }
 }
 
+// Where all links are slow alike, the witnesses' own reports must not keep the tests going.
+bool SlowServers::compares_transfers() const {
+  return transfers_.wants_peers() && transfers_doubted_ &&
+         env_.now() - *transfers_doubted_ < kTransfersComparedFor;
+}
+
 // Witnesses are the first servers to send a heartbeat. Where pulses replace most heartbeats, that
 // can take long.
 void SlowServers::find_witnesses() {
-  if (!links_.wants_peers() && !solid_disks_.wants_peers() && !hard_disks_.wants_peers()) {
+  if (!links_.wants_peers() && !compares_transfers() && !solid_disks_.wants_peers() &&
+      !hard_disks_.wants_peers()) {
     witnesses_.clear();
     looks_with_suspect_ = 0;
     return;
@@ -87,7 +100,7 @@ const Outliers& SlowServers::peers_of(const Disk& disk) const {
 
 // A server that has a sound disk for new shards passes its slow disks over by itself.
 Slowness SlowServers::verdict(NodeId node, const Server& server) const {
-  if (links_.slow({node})) return Slowness::kLinks;
+  if (links_.slow({node}) || transfers_.slow({node})) return Slowness::kLinks;
   bool any_slow = false;
   for (uint32_t i = 0; i < server.disks.size(); ++i) {
     const bool slow = peers_of(server.disks[i]).slow({node, i});
@@ -127,11 +140,15 @@ void SlowServers::answer(NodeId node, proto::HeartbeatReply& reply) {
     measures |= peers.watched({node, i});
     has_wanted_disk |= peers.wants_peers();
   }
-  if ((has_wanted_disk || links_.wants_peers()) && witnesses_.size() < kWitnessesMax)
+  if ((has_wanted_disk || links_.wants_peers() || compares_transfers()) &&
+      witnesses_.size() < kWitnessesMax)
     witnesses_.insert(node);
   const bool witness = witnesses_.contains(node);
   reply.set_probe_disks(measures || (witness && has_wanted_disk));
-  if (measures || witness || links_.watched({node})) reply.clear_gatherer();
+  const bool tests = transfers_.watched({node});
+  reply.set_test_transfers(tests || (witness && compares_transfers()));
+  reply.set_transfers_suspect(tests && !transfers_.slow({node}));
+  if (measures || witness || tests || links_.watched({node})) reply.clear_gatherer();
 }
 
 void SlowServers::describe(proto::ServerDisks& row) const {
@@ -139,6 +156,10 @@ void SlowServers::describe(proto::ServerDisks& row) const {
   if (server == servers_.end()) return;
   row.set_round_trip_us(proto::microseconds_of(server->second.round_trip));
   row.set_usual_round_trip_us(proto::microseconds_of(links_.usual()));
+  if (transfers_.slow({server->first}) && !links_.slow({server->first})) {
+    row.set_transfer_us(proto::microseconds_of(server->second.transfer));
+    row.set_usual_transfer_us(proto::microseconds_of(transfers_.usual()));
+  }
   for (proto::DiskStatus& disk : *row.mutable_disks())
     disk.set_usual_latency_us(
         proto::microseconds_of(peers_of({.rotational = disk.rotational()}).usual()));

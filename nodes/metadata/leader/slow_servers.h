@@ -36,10 +36,13 @@ class SlowServersTerm {
   struct Server {
     std::vector<Disk> disks;
     std::optional<Duration> round_trip;
+    std::optional<Duration> transfer;
   };
 
   std::map<NodeId, Server> servers_;
   placement::Outliers links_;
+  placement::Outliers transfers_;
+  std::optional<Instant> transfers_doubted_;  // when a report last gave a reason to compare them
   placement::Outliers solid_disks_;
   placement::Outliers hard_disks_;
   std::set<NodeId> witnesses_;       // the servers that measure for a comparison
@@ -66,6 +69,7 @@ class SlowServers final : public LeaderLoopWith<SlowServersTerm> {
   bool in_force() const;
   void judge();
   void find_witnesses();
+  bool compares_transfers() const;
   const placement::Outliers& peers_of(const Disk& disk) const;
   placement::Slowness verdict(NodeId node, const Server& server) const;
   Task<> propose_marks();

@@ -17,6 +17,9 @@ constexpr int kProbeRounds = 3;
 constexpr Duration kBetweenProbeRounds = 300ms;
 constexpr size_t kHeirsAskedMax = 4;  // for each group
 constexpr Duration kLagSample = 5ms;
+// Either is a reason to test the processor.
+constexpr Duration kNotableQuorumWait = 5ms;
+constexpr Duration kNotableLag = 2ms;
 // One ping usually passes a link that loses packets, so a quick ping is followed by more.
 constexpr int kPingsInTrainMax = 32;
 constexpr Duration kPingTrainLasts = 100ms;
@@ -57,12 +60,18 @@ bool leads_at_rest(const RaftHost* host) {
 }  // namespace
 
 Task<> LeaderPace::run() {
-  for (;; co_await env_.sleep(kLookAtPaceEvery)) {
+  for (;;) {
+    const Instant due = env_.now() + kLookAtPaceEvery;
+    co_await env_.sleep_until(due);
+    Duration longest{};
+    for (RaftHost* host : raft_.groups().hosts()) {
+      const Duration wait = host->started() ? host->take_quorum_wait() : Duration();
+      if (wait > longest && host->leading()) longest = wait;
+    }
+    if (longest >= kNotableQuorumWait || env_.now() - due >= kNotableLag)
+      co_await check_processor();
     std::vector<RaftHost*> hosts = raft_.groups().hosts();
-    bool suspect = MUTANT("M455");
-    for (RaftHost* host : hosts)
-      if (host->started() && host->take_quorum_wait() >= kSlowLeaderMargin && host->leading())
-        suspect = true;
+    const bool suspect = longest >= kSlowLeaderMargin || MUTANT("M455");
     // Mutant M451: a slow leader keeps leading. So does M30's, whose disk hangs.
     if (!suspect || MUTANT("M451") || MUTANT("M30")) continue;
     std::erase_if(hosts, [](const RaftHost* host) { return !host->started(); });
@@ -146,10 +155,16 @@ Task<> LeaderPace::hand_over(RaftHost& host, Heir heir) {
   const std::vector<raft::Member> voters = host.core().configuration().voters;
   const auto member = std::ranges::find(voters, heir.node, &raft::Member::node);
   if (member == voters.end()) co_return;
-  env_.log().warning(
-      "this server needs {} ms to commit an entry of group {}, and hands the group to node {}, "
-      "which is much faster; check this server's network links",
-      to_ms(heir.leader_time), group_id(host), heir.node);
+  if (heir.for_processor)
+    env_.log().warning(
+        "this server hands group {} to node {}, whose processor is much faster; check this "
+        "machine's load and its CPU limits",
+        group_id(host), heir.node);
+  else
+    env_.log().warning(
+        "this server needs {} ms to commit an entry of group {}, and hands the group to node {}, "
+        "which is much faster; check this server's network links",
+        to_ms(heir.leader_time), group_id(host), heir.node);
   ++handovers_;
   host.note_slow_handover();
   const Term term = host.core().term();
@@ -165,6 +180,7 @@ Task<bool> LeaderPace::would_be_slow(RaftHost& host, NodeId successor) {
   add_heard_voters(host, peers);
   const std::vector<NodeId> voters = voter_nodes(host);
   const Survey own = co_await survey(peers);
+  if (own.were_slow.contains(successor) && co_await has_slow_processor(successor)) co_return true;
   std::map<NodeId, Survey> theirs;
   co_await ask_round_trips(successor, peers, theirs);
   // An older build measures nothing.
@@ -222,6 +238,7 @@ Task<> LeaderPace::ping(NodeId peer, Survey& found) {
     if (i == 0 || took >= kRetransmittedPing) found.round_trips[peer] = took;
     found.syncs[peer] = from_microseconds(reply ? reply->message.sync_microseconds() : 0);
     if (!reply || reply->message.unfit()) found.unfit.insert(peer);
+    if (reply && reply->message.was_slow()) found.were_slow.insert(peer);
   }
 }
 
@@ -263,6 +280,9 @@ Task<Result<rpc::Reply>> LeaderPace::answer(rpc::Call call) {
       trip.set_sync_microseconds(in_microseconds(found.syncs.at(peer)));
     }
   }
+  if (request.test_processor())
+    reply.set_processor_microseconds(in_microseconds(co_await test_own_processor()));
+  reply.set_was_slow(was_slow());
   const RaftHost& root = raft_.host();
   reply.set_sync_microseconds(in_microseconds(own_sync_time()));
   reply.set_unfit(!root.started() || root.core().is_short_of_space(root.core().self()) || unfit_());

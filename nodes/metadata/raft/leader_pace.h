@@ -1,7 +1,7 @@
 #pragma once
 // LeaderPace: hands a group over when another voter would commit several times faster than this
-// leader, and answers the probes of other servers (README.md). Nothing is sent while commits and
-// reads are quick. Owned by the metadata node; one thread.
+// leader, or has a much faster processor, and answers the probes of other servers (README.md).
+// Nothing is sent while commits and reads are quick. Owned by the metadata node; one thread.
 
 #include <functional>
 #include <map>
@@ -35,10 +35,12 @@ class LeaderPace {
     ServerTimes round_trips;
     ServerTimes syncs;
     std::set<NodeId> unfit;
+    std::set<NodeId> were_slow;  // see was_slow()
   };
   struct Heir {
     NodeId node;
     Duration leader_time;
+    bool for_processor = false;
   };
 
   Task<std::map<GroupId, Heir>> find_heirs(std::vector<RaftHost*> hosts);
@@ -50,12 +52,24 @@ class LeaderPace {
   Task<> ask_round_trips(NodeId server, std::set<NodeId> peers, std::map<NodeId, Survey>& all);
   Task<Result<rpc::Reply>> answer(rpc::Call call);
   Duration own_sync_time();
+  // leader_pace_processor.cc
+  Task<> check_processor();
+  Task<std::set<NodeId>> faster_processors(std::set<NodeId> peers);
+  Task<> hand_to_faster(RaftHost& host, std::set<NodeId> faster);
+  Task<bool> has_slow_processor(NodeId peer);
+  Task<> test_processor(NodeId server, ServerTimes& times);
+  Task<Duration> test_own_processor();
+  // This server has lately handed over for its slow processor.
+  bool was_slow() const;
   NodeId self() const { return raft_.identity().node; }
 
   Env& env_;
   RaftServer& raft_;
   const std::function<bool()> unfit_;
   uint64_t handovers_ = 0;
+  Instant next_processor_test_ = Instant::min();
+  std::optional<Instant> left_for_processor_;
+  Duration processor_pause_{};  // after such a handover
 };
 
 }  // namespace dogfs::nodes

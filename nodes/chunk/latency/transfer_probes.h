@@ -1,0 +1,55 @@
+#pragma once
+// TransferProbes: how long a chunk server's own links take for a test transfer. A single ping
+// passes a link that has low bandwidth or loses packets; a train of pings with bulk bytes does not.
+// The quickest of a few peers counts. Nothing is sent until a writer calls a shard late, or the
+// leader asks. Owned by the Heartbeat, which runs run(); one thread.
+
+#include <optional>
+#include <vector>
+
+#include "core/base/buffer.h"
+#include "core/base/time.h"
+#include "core/env/env.h"
+#include "core/env/event.h"
+#include "core/env/network.h"
+#include "core/env/task.h"
+#include "nodes/chunk/latency/link_probes.h"
+
+namespace dogfs::proto {
+class HeartbeatReply;
+class HeartbeatRequest;
+}  // namespace dogfs::proto
+
+namespace dogfs::nodes {
+
+class TransferProbes {
+ public:
+  TransferProbes(Env& env, rpc::Client& rpc, const LinkProbes& links)
+      : env_(env), rpc_(rpc), links_(links), wanted_(env), train_ended_(env) {}
+
+  // Hears the reports of writers.
+  void register_with(rpc::Server& server);
+  // For ever.
+  Task<> run();
+  void tell(proto::HeartbeatRequest& request) const;
+  void take(const proto::HeartbeatReply& reply);
+
+ private:
+  Task<> test_peers(Nursery& children);
+  Task<> test_peer(Address peer, Buffer load);
+  // Absent: the peer does not answer.
+  Task<std::optional<Duration>> time_train(Address peer, Buffer load);
+
+  Env& env_;
+  rpc::Client& rpc_;
+  const LinkProbes& links_;
+  Event wanted_;
+  Event train_ended_;
+  std::vector<std::optional<Duration>> trains_;  // that have ended in this round
+  std::optional<Duration> time_;
+  Instant measured_;
+  std::optional<Instant> called_late_;
+  bool suspect_ = false;  // says the leader
+};
+
+}  // namespace dogfs::nodes
