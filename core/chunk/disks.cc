@@ -341,6 +341,7 @@ Task<Result<void>> Disks::run() {
       children.spawn(watch(*directory));
       children.spawn(watch_room(*directory));
       children.spawn(watch_identity(*directory));
+      children.spawn(tend_batches(*directory));
     }
     return all_failed_.wait();
   });

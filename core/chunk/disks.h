@@ -39,6 +39,7 @@ struct DataDirectory {
 struct DisksOptions {
   std::vector<DataDirectory> directories;  // 1 to kDisksMax
   bool replace_lost = false;  // a blank directory takes the place of one that is missing
+  size_t batch_shards_min = kBatchShardsMin;
 };
 
 class Disks {
@@ -79,6 +80,8 @@ class Disks {
   // What format 1 cannot say is left out of new files until this is called: an older build may have
   // to read them. What was placed anew always says it.
   void use_newest_format() { newest_format_ = true; }
+  // From now on shards move into subdirectories, where older builds do not find them.
+  void use_batches() { batches_allowed_.set(); }
   // As Store: on a disk that choose() gives, or where this very shard is already.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName name, StripeShape shape,
                                                    uint64_t expected_bytes, ShardOrigin origin = {},
@@ -181,6 +184,7 @@ class Disks {
   Result<void> check_any_left() const;
   Task<> watch(Directory& directory);
   Task<> watch_identity(Directory& directory);
+  Task<> tend_batches(Directory& directory);
   Task<Result<void>> probe(Directory& directory, uint32_t attempts);
   Task<Result<void>> try_out(Directory& directory, uint32_t attempts);
   void give_up(Directory& directory, const Error& error);
@@ -209,6 +213,7 @@ class Disks {
   std::vector<std::unique_ptr<Directory>> directories_;
   Random random_;
   Event all_failed_;
+  Event batches_allowed_{env_};
   std::function<void(const ShardName&)> doubt_;
   std::function<void()> changed_;
 };

@@ -97,23 +97,14 @@ Task<> mend_identity(Env& env, std::string directory, StoreIdentity identity) {
 
 }  // namespace
 
-// Excludes other tasks from publishing or removing one shard.
-class Store::Turn {
- public:
-  Turn(Store& store, const ShardName& name) : store_(store), name_(name) {
-    CHECK(store_.busy_.insert(name_).second);
-  }
-  ~Turn() {
-    store_.busy_.erase(name_);
-    store_.idle_.notify();
-  }
-  Turn(const Turn&) = delete;
-  Turn& operator=(const Turn&) = delete;
+Store::Turn::Turn(Store& store, const ShardName& name) : store_(store), name_(name) {
+  CHECK(store_.busy_.insert(name_).second);
+}
 
- private:
-  Store& store_;
-  const ShardName name_;
-};
+Store::Turn::~Turn() {
+  store_.busy_.erase(name_);
+  store_.idle_.notify();
+}
 
 Task<Result<void>> Store::prepare(Env& env, std::string directory) {
   Disk& disk = env.disk();
@@ -174,30 +165,39 @@ Store::Store(Env& env, std::string directory, StoreIdentity identity)
     : env_(env),
       directory_(join(directory, kShardsDirectory)),
       identity_(identity),
-      directory_sync_(env, directory_),
+      directory_sync_(batches_.try_emplace(kNoBatch, env, directory_).first->second.names),
       open_shards_(open_shards_max(env)),
-      idle_(env) {}
+      idle_(env),
+      batches_due_(env) {}
 
 std::string Store::path(std::string_view file) const { return join(directory_, file); }
 
-// A name without its file's bytes cannot be there, since they are synced before the rename; but a
-// name may be there that a crash of the process left unsynced, so the directory is.
-Task<Result<void>> Store::recover() {
-  const auto before = directory_sync_.mark();
-  CO_TRY(entries, co_await env_.disk().list(directory_));
-  for (const DirectoryEntry& entry : entries) {
-    if (const auto name = parse_file_name(entry.name)) {
-      shards_.emplace(*name, Entry());
-    } else if (const auto number = parse_temporary_name(entry.name)) {
-      abandoned_.push_back(entry.name);
-      next_temporary_ = std::max(next_temporary_, *number + 1);
-    } else {
-      ++foreign_;
-      env_.log().warning("{} is no shard file; left alone", path(entry.name));
+// Follows a file that is moved meanwhile.
+template <class T, class Read>
+Task<Result<T>> Store::at_its_place(ShardName name, Read read) {
+  std::optional<Error> missing;
+  for (std::vector<BatchNumber> tried, now = places_of(name); now != tried; now = places_of(name)) {
+    tried = std::move(now);
+    for (const BatchNumber batch : tried) {
+      Result<T> result = co_await read(path(batch, file_name(name)));
+      if (result || !result.error().is(Code::kNotFound)) co_return result;
+      missing = std::move(result).error();
     }
   }
-  co_await sweep();
-  co_return co_await directory_sync_.sync(before);
+  if (missing) co_return fail(*std::move(missing));
+  co_return fail(Code::kNotFound, "{} is not here", describe(name));
+}
+
+Task<Result<std::shared_ptr<OpenShard>>> Store::open_file(ShardName name, OpenMode mode) {
+  return at_its_place<std::shared_ptr<OpenShard>>(name, [this, name, mode](std::string file) {
+    return OpenShard::open(env_.disk(), std::move(file), identity_of(name), mode);
+  });
+}
+
+Task<Result<Footer>> Store::read_footer(ShardName name) {
+  return at_its_place<Footer>(name, [this, name](std::string file) {
+    return OpenShard::read_footer(env_.disk(), std::move(file), identity_of(name));
+  });
 }
 
 // Removes the files of dropped writers. What cannot be removed waits for the next start.
@@ -280,10 +280,13 @@ Task<Result<void>> Store::publish(ShardWriter& writer, ShardFacts facts) {
   if (superseded(name))
     co_return fail(Code::kPrecondition, "a higher generation than {} is here", describe(name));
   CO_TRY_VOID(co_await check_same_content(facts));
+  // A file in a batch is never replaced there, so that the index stays true.
+  if (shards_.contains(name)) CO_TRY_VOID(co_await move_file(name, kNoBatch));
   const auto renamed = co_await rename_durably(writer.temporary_, name);
   open_shards_.drop(name);
   if (renamed) {
-    shards_[name] = {++last_writing_, facts};
+    if (!shards_.contains(name)) enter(name, kNoBatch);
+    shards_[name] = {.writing = ++last_writing_, .facts = facts, .seen = looks_};
   } else if (!shards_.contains(name)) {
     // It may have its name, but not for sure: not acknowledged, so not kept. When it took the place
     // of the same shard, the old one or this one is there, and either will do.
@@ -297,7 +300,7 @@ Task<Result<std::shared_ptr<OpenShard>>> Store::open_shard(ShardName name) {
   if (known == shards_.end()) co_return fail(Code::kNotFound, "{} is not here", describe(name));
   if (auto open = open_shards_.find(name)) co_return open;
   const uint64_t writing = known->second.writing;
-  CO_TRY(opened, co_await OpenShard::open(env_.disk(), path(file_name(name)), identity_of(name)));
+  CO_TRY(opened, co_await open_file(name, OpenMode::kRead));
   // Meanwhile it may have been removed or replaced: then this read may see the old file, but later
   // ones must not.
   if (Entry* entry = unchanged(name, writing)) {
@@ -335,16 +338,13 @@ Task<Result<ShardFacts>> Store::stat(ShardName name) {
   if (known == shards_.end()) co_return fail(Code::kNotFound, "{} is not here", describe(name));
   if (known->second.facts) co_return *known->second.facts;
   const uint64_t writing = known->second.writing;
-  CO_TRY(footer,
-         co_await OpenShard::read_footer(env_.disk(), path(file_name(name)), identity_of(name)));
+  CO_TRY(footer, co_await read_footer(name));
   if (Entry* entry = unchanged(name, writing)) entry->facts = footer.facts;
   co_return footer.facts;
 }
 
 Task<Result<ShardOrigin>> Store::origin(ShardName name) {
-  if (!shards_.contains(name)) co_return fail(Code::kNotFound, "{} is not here", describe(name));
-  CO_TRY(footer,
-         co_await OpenShard::read_footer(env_.disk(), path(file_name(name)), identity_of(name)));
+  CO_TRY(footer, co_await read_footer(name));
   co_return footer.origin;
 }
 
@@ -365,9 +365,7 @@ uint64_t Store::stamp(const ShardName& name) const {
 }
 
 Task<Result<ShardFacts>> Store::verify_file(ShardName name, Pause pause) {
-  if (!shards_.contains(name)) co_return fail(Code::kNotFound, "{} is not here", describe(name));
-  CO_TRY(shard, co_await OpenShard::open(env_.disk(), path(file_name(name)), identity_of(name),
-                                         OpenMode::kReadDevice));
+  CO_TRY(shard, co_await open_file(name, OpenMode::kReadDevice));
   const uint64_t end = shard->facts().shard_length;
   for (uint64_t at = 0; at < end; at += shard->facts().shape.cell_bytes) {
     const uint64_t length = std::min<uint64_t>(shard->facts().shape.cell_bytes, end - at);
@@ -396,23 +394,16 @@ Task<std::vector<Store::Listed>> Store::list(ShardName after, size_t count) {
   co_return page;
 }
 
-// One that is renamed or removed meanwhile is only read once more.
-Task<Result<void>> Store::look_again() {
-  CO_TRY(entries, co_await env_.disk().list(directory_));
-  std::set<ShardName> there;
-  foreign_ = 0;
-  for (const DirectoryEntry& entry : entries) {
-    if (const auto name = parse_file_name(entry.name))
-      there.insert(*name);
-    else if (!parse_temporary_name(entry.name))
-      ++foreign_;
-  }
-  for (auto& [name, entry] : shards_) {
-    if (there.contains(name)) continue;
-    entry.facts.reset();
-    open_shards_.drop(name);
-  }
-  co_return Result<void>();
+Task<Result<void>> Store::remove_file(ShardName name, BatchNumber batch) {
+  DirectorySync& names = batches_.at(batch).names;
+  const auto before = names.mark();
+  const auto removed = co_await env_.disk().remove(path(batch, file_name(name)));
+  if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
+  const auto synced = co_await names.sync(before);
+  if (synced || removed || batch == kNoBatch) co_return synced;
+  // Somebody may have removed the whole batch.
+  const auto files = co_await env_.disk().list(directory_of(batch));
+  co_return !files && files.error().is(Code::kNotFound) ? Result<void>() : synced;
 }
 
 Task<Result<void>> Store::remove(ShardName name, PlacementVersion until) {
@@ -432,13 +423,12 @@ Task<Result<void>> Store::remove(ShardName name, PlacementVersion until) {
     if (facts && facts->placement > until && !MUTANT("M484"))
       co_return fail(Code::kNotFound, "{} was put here again", describe(name));
   }
-  const auto before = directory_sync_.mark();
   open_shards_.drop(name);
   known->second.facts.reset();  // after an error it may be here or not: a listing looks again
-  const auto removed = co_await env_.disk().remove(path(file_name(name)));
-  if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
   // It stays known until it is gone for good, so that removing it again syncs again.
-  CO_TRY_VOID(co_await directory_sync_.sync(before));
+  const std::vector<BatchNumber> places = places_of(name);
+  for (const BatchNumber batch : places) CO_TRY_VOID(co_await remove_file(name, batch));
+  leave_places(name);
   shards_.erase(name);
   co_return Result<void>();
 }
@@ -451,6 +441,7 @@ Task<Result<Space>> Store::space() {
 
 void Store::forget_all() {
   open_shards_.clear();
+  waiting_.clear();
   if (busy_.empty()) shards_.clear();  // remove() holds on to an entry
 }
 

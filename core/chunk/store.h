@@ -14,11 +14,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/chunk/directory_sync.h"
 #include "core/chunk/disk_reserve.h"
 #include "core/chunk/open_shard.h"
+#include "core/chunk/shard_batch.h"
 #include "core/chunk/shard_file.h"
 #include "core/chunk/shard_writer.h"
 #include "core/chunk/store_identity.h"
@@ -46,7 +48,7 @@ class Store {
   static Task<Result<void>> write_identity(Env& env, std::string directory, StoreIdentity identity);
 
   // Opens a data directory of this cluster and node: removes what was being written, finds the
-  // shards by their names and makes those names durable; reads no payload. kNotFound if it was
+  // shards by their names and makes those names durable; reads no shard. kNotFound if it was
   // never formatted, kPrecondition if it belongs to others, kCorrupt, kUnsupported, kIo.
   static Task<Result<std::unique_ptr<Store>>> open(Env& env, std::string directory,
                                                    ClusterId cluster, NodeId node);
@@ -97,6 +99,13 @@ class Store {
   // list() and reads give errors from then on.
   Task<Result<void>> look_again();
 
+  // One step of the work on subdirectories: removes the empty batches, and fills a new batch if
+  // enough shards wait, at least `shards_min`. Whether it filled one. Safe to cut anywhere; one
+  // call at a time. Builds below cluster version 17 do not find the shards of a batch.
+  Task<Result<bool>> tend_batches(size_t shards_min = kBatchShardsMin);
+  // Set when tend_batches() may have work.
+  Event& batches_due() { return batches_due_; }
+
   // Removes exactly this generation, durably; writers of it that have not finished will not
   // (kPrecondition). One that a later placement than `until` put here stays, and so does its
   // writer: kNotFound, as without any; kIo: it may be here or gone, now and after a restart; try
@@ -111,7 +120,7 @@ class Store {
   // A higher generation of the shard is here.
   bool superseded(const ShardName& name) const;
   size_t shard_count() const { return shards_.size(); }
-  // Of the files whose footer was read, as every report does. Takes time in the number of shards.
+  // Of the files whose facts are known, as after every report. Takes time in the number of shards.
   uint64_t known_bytes() const;
   // Files among the shards that are none, when they were last listed. They are left alone.
   size_t foreign_count() const { return foreign_; }
@@ -123,19 +132,39 @@ class Store {
 
  private:
   friend class ShardWriter;
-  class Turn;
+  // Excludes other tasks from publishing, moving or removing one shard.
+  class Turn {
+   public:
+    Turn(Store& store, const ShardName& name);
+    ~Turn();
+    Turn(const Turn&) = delete;
+    Turn& operator=(const Turn&) = delete;
+
+   private:
+    Store& store_;
+    const ShardName name_;
+  };
   // What is known of a shard that is here.
   struct Entry {
     uint64_t writing = 0;             // tells apart what was written under this name, one by one
     std::optional<ShardFacts> facts;  // once known
+    BatchNumber batch = kNoBatch;
+    uint32_t seen = 0;  // `looks_` when its file was last known to be there
   };
+  struct Batch {
+    Batch(Env& env, std::string directory) : names(env, std::move(directory)) {}
+    DirectorySync names;
+    size_t shards = 0;       // that are or may be there; the Batch lives while there are any
+    bool dissolved = false;  // its shards wait for another batch
+  };
+  // Shards that were chosen for a batch, each with its Entry::writing.
+  using Chosen = std::vector<std::pair<ShardName, uint64_t>>;
 
   Store(Env& env, std::string directory, StoreIdentity identity);
   std::string path(std::string_view file) const;
   ShardIdentity identity_of(const ShardName& name) const { return {identity_.cluster, name}; }
   Result<void> check_begin(const ShardName& name, const StripeShape& shape,
                            const ShardOrigin& origin) const;
-  Task<Result<void>> recover();
   Task<> sweep();
   Task<Result<std::shared_ptr<OpenShard>>> open_shard(ShardName name);
   Task<Result<ShardFacts>> verify_file(ShardName name, Pause pause);
@@ -146,11 +175,36 @@ class Store {
   Task<Result<void>> publish(ShardWriter& writer, ShardFacts facts);
   Task<Result<void>> rename_durably(std::string temporary, ShardName name);
   Task<> discard(std::string file);
+  template <class T, class Read>
+  Task<Result<T>> at_its_place(ShardName name, Read read);
+  Task<Result<std::shared_ptr<OpenShard>>> open_file(ShardName name, OpenMode mode);
+  Task<Result<Footer>> read_footer(ShardName name);
+  Task<Result<void>> remove_file(ShardName name, BatchNumber batch);
+
+  // In store_batches.cc.
+  std::string directory_of(BatchNumber batch) const;
+  std::string path(BatchNumber batch, std::string_view file) const;
+  // Where the shard's file may be, in the order in which it has moved; empty: it is not here.
+  std::vector<BatchNumber> places_of(const ShardName& name) const;
+  void enter(const ShardName& name, BatchNumber batch);
+  void leave_places(const ShardName& name);
+  size_t batch_size() const;
+  Task<Result<void>> recover();
+  Task<Result<std::vector<BatchNumber>>> recover_directory(BatchNumber batch);
+  Task<Result<void>> read_index(BatchNumber batch);
+  size_t note_seen(BatchNumber batch, const std::vector<DirectoryEntry>& files);
+  Task<Result<void>> dissolve(BatchNumber batch);
+  Task<Result<void>> remove_batch(BatchNumber batch);
+  Task<Result<void>> fill_batch();
+  Task<Result<void>> write_index(BatchNumber batch, Chosen& chosen);
+  Task<> move_chosen(BatchNumber batch, Chosen& chosen, Result<void>& outcome);
+  Task<Result<void>> move_file(ShardName name, BatchNumber to);
 
   Env& env_;
   const std::string directory_;
   const StoreIdentity identity_;
-  DirectorySync directory_sync_;
+  std::map<BatchNumber, Batch> batches_;
+  DirectorySync& directory_sync_;  // of kNoBatch
   std::map<ShardName, Entry> shards_;
   uint64_t last_writing_ = 0;
   size_t foreign_ = 0;
@@ -161,6 +215,13 @@ class Store {
   uint64_t next_temporary_ = 0;
   uint64_t reserved_bytes_ = 0;
   std::vector<ShardWriter*> writers_;
+  std::set<ShardName> waiting_;  // for the next batches
+  // The targets of renames that are in flight, or whose outcome is unknown.
+  std::map<ShardName, std::vector<BatchNumber>> moving_;
+  size_t batch_shards_min_ = kBatchShardsMin;
+  BatchNumber last_batch_ = kNoBatch;
+  uint32_t looks_ = 0;
+  Event batches_due_;
 };
 
 }  // namespace dogfs::chunk

@@ -163,7 +163,8 @@ uint64_t ChunkNode::copied_bytes() const {
 
 Task<Result<void>> ChunkNode::run() {
   disks_ = std::make_unique<chunk::Disks>(
-      env_, chunk::DisksOptions{options_.directories, options_.replace_lost});
+      env_,
+      chunk::DisksOptions{options_.directories, options_.replace_lost, options_.batch_shards_min});
   CO_TRY(identity, co_await disks_->identify());
   if (identity && options_.cluster && identity->cluster != options_.cluster)
     co_return fail(Code::kPrecondition,

@@ -51,7 +51,8 @@ struct ChunkNodeOptions {
   // The server acts as a build that knows cluster versions only up to this one. Absent: all.
   std::optional<uint32_t> newest_version;
   ScrubOptions scrub;
-  Duration append_idle = 30s;  // without a record an append block is sealed
+  size_t batch_shards_min = chunk::kBatchShardsMin;  // of a subdirectory
+  Duration append_idle = 30s;                        // without a record an append block is sealed
   CompactorOptions compaction;
   RebuilderOptions repair;
   uint64_t* refused_for_overload = nullptr;  // if given, counts those refusals

@@ -395,6 +395,9 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
   for (const std::string& caller : reply.callers())
     if (const auto address = Address::parse(caller)) streams_.want(*address);
   if (reply.cluster_version() >= metadata::kPlacementsVersion) parts_.disks.use_newest_format();
+  // Mutant M4302: shards move into subdirectories while an older build may still return.
+  if (reply.cluster_version() >= metadata::kAgingVersion || MUTANT("M4302"))
+    parts_.disks.use_batches();
   if (reply.has_applied()) witness_.see(reply.applied());
   parts_.trust.heard(reply.trust_stamp());
   if (reply.report_wanted()) report_wanted_.set();

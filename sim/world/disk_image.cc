@@ -363,6 +363,17 @@ std::vector<std::string> DiskImage::durable_paths() const {
   return paths;
 }
 
+std::string DiskImage::follow_durable(const std::string& path, std::string_view prefix) const {
+  const auto place = find_place(path);
+  if (!place || place->directory->durable.contains(place->name)) return path;
+  const Names& names = place->directory->durable;
+  for (auto at = names.lower_bound(std::string(prefix));
+       at != names.end() && at->first.starts_with(prefix); ++at)
+    if (at->second.directory && at->second.directory->durable.contains(place->name))
+      return std::string(path).insert(path.size() - place->name.size(), at->first + '/');
+  return path;
+}
+
 const DiskContent* DiskImage::find_durable(std::string_view path) const {
   const Directory* directory = root_.get();
   while (directory != nullptr) {

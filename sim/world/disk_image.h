@@ -89,6 +89,9 @@ class DiskImage {
   // its files, and one of them (null when it has no such name).
   std::vector<std::string> durable_paths() const;
   const DiskContent* find_durable(std::string_view path) const;
+  // The durable path of a file that may have moved from `path` into a subdirectory whose name
+  // begins with `prefix`. `path` itself if it has not.
+  std::string follow_durable(const std::string& path, std::string_view prefix) const;
   // The paths on which an operation failed or was abandoned, or at which a spoiled file was read:
   // a process has reason to distrust these and no others.
   void note_trouble(const std::string& path) { troubled_.insert(path); }

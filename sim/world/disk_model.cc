@@ -55,6 +55,7 @@ bool DiskModel::spring_trap() {
 }
 
 Duration DiskModel::draw_cost(DiskOperation operation, uint64_t bytes, DiskFaultCounts& counts) {
+  if (operation == DiskOperation::kRead) ++reads_;
   const bool syncs =
       operation == DiskOperation::kSync || operation == DiskOperation::kSyncDirectory;
   Duration cost = syncs ? timing_.sync : timing_.access;

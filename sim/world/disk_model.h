@@ -91,6 +91,7 @@ class DiskModel {
 
   // Operations that have happened, over all incarnations.
   uint64_t operations() const { return operations_; }
+  uint64_t reads() const { return reads_; }
   // Springs at the nth operation from now (1: the next one), once.
   void set_trap(uint64_t nth, Trap trap);
   void fail_nth(uint64_t nth) {
@@ -133,6 +134,7 @@ class DiskModel {
   std::map<std::string, uint32_t, std::less<>> read_errors_;  // still to come, by path
   Instant stalled_until_{};
   uint64_t operations_ = 0;
+  uint64_t reads_ = 0;
   uint64_t trap_at_ = 0;
   Trap trap_;
   std::function<void()> changed_;

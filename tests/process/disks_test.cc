@@ -44,7 +44,7 @@ std::string node_state(const Cluster& cluster, const std::string& name) {
 
 size_t shard_files(const fs::path& directory) {
   size_t count = 0;
-  for (const auto& entry : fs::directory_iterator(directory / "shards"))
+  for (const auto& entry : fs::recursive_directory_iterator(directory / "shards"))
     count += entry.path().extension() == ".shard";
   return count;
 }

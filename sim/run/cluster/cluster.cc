@@ -170,6 +170,7 @@ void Cluster::add_chunk(uint32_t number, const Tuning& tuning) {
                    .every = kScrubEvery,
                    .logs_every = 4s};
   options.append_idle = shape_.append_idle;
+  if (shape_.buggify) options.batch_shards_min = world_.random("batches", number).between(4, 32);
   options.refused_for_overload = &refused_for_overload_;
   options.compaction.bytes_per_second = shape_.compaction_bytes_per_second;
   options.directories.clear();

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <ranges>
 
+#include "core/chunk/shard_batch.h"
 #include "sim/check/storage/shard_place.h"
 #include "sim/world/disk_model.h"
 
@@ -15,11 +16,23 @@ namespace {
 constexpr uint32_t kErrorsThatExcuse = 4;
 
 uint32_t passing_errors_of(const DiskImage& image, const std::string& path) {
-  const auto found = image.passing_errors().find(path);
-  return found == image.passing_errors().end() ? 0 : found->second;
+  uint32_t errors = 0;
+  for (const auto& [file, count] : image.passing_errors())
+    if (without_batch(file) == path) errors += count;
+  return errors;
 }
 
 }  // namespace
+
+std::string without_batch(std::string path) {
+  static const std::string kBatches = std::string(kShardsFolder).append(chunk::kBatchPrefix);
+  const size_t found = path.find(kBatches);
+  if (found == std::string::npos) return path;
+  const size_t begin = found + kShardsFolder.size() - 1;
+  const size_t end = std::min(path.find('/', begin + 1), path.size());
+  path.erase(begin, path.ends_with(chunk::kBatchIndexFile) ? std::string::npos : end - begin);
+  return path;
+}
 
 // A disk that gives errors is given up, until its server is started again; one that does not say
 // any more whose it is, for good.
@@ -43,7 +56,7 @@ bool ImageDisk::was_away() const {
 bool ImageDisk::gave_trouble(const std::string& path) const {
   return std::ranges::any_of(directories_, [&](const std::string& directory) {
     const std::string whole = prefix(directory) + path;
-    return image_.troubled().contains(whole) ||
+    return std::ranges::count(image_.troubled(), whole, without_batch) > 0 ||
            passing_errors_of(image_, whole) >= kErrorsThatExcuse ||
            (image_.was_published(whole) && may_have_failed(directory));
   });
@@ -62,8 +75,9 @@ bool ImageDisk::may_have_failed(const std::string& directory) const {
   const auto is_own = [&](std::string_view path) {
     if (!path.starts_with(begins)) return false;
     path.remove_prefix(begins.size());
-    return !path.starts_with(kShardsFolder) && !path.starts_with(kLogsFolder) &&
-           path != "identity" && path != "identity.copy";
+    if (path.ends_with(chunk::kBatchIndexFile)) return false;
+    return !without_batch(std::string(path)).starts_with(kShardsFolder) &&
+           !path.starts_with(kLogsFolder) && path != "identity" && path != "identity.copy";
   };
   return std::ranges::any_of(image_.troubled(), is_own) ||
          std::ranges::any_of(image_.passing_errors() | std::views::keys, is_own);
@@ -74,6 +88,9 @@ std::optional<DurableDisk::File> ImageDisk::find(const std::string& path) const 
   std::optional<File> found;
   for (const auto& directory : directories_) {
     const DiskContent* content = image_.find_durable(prefix(directory) + path);
+    if (content == nullptr)
+      content =
+          image_.find_durable(image_.follow_durable(prefix(directory) + path, chunk::kBatchPrefix));
     if (content == nullptr) continue;
     if (!found || found->spoiled)
       found = File{content->durable(), content->spoiled(), content->unreadable()};
@@ -87,8 +104,9 @@ std::vector<std::string> ImageDisk::files() const {
   for (const auto& directory : directories_) {
     const std::string begins = prefix(directory);
     for (const auto& path : paths)
-      if (path.starts_with(begins) && (model_ == nullptr || !model_->is_dead(path)))
-        files.push_back(path.substr(begins.size()));
+      if (path.starts_with(begins) && !path.ends_with(chunk::kBatchIndexFile) &&
+          (model_ == nullptr || !model_->is_dead(path)))
+        files.push_back(without_batch(path.substr(begins.size())));
   }
   return files;
 }

@@ -2,7 +2,8 @@
 // ImageDisk: the disks of one chunk server as the oracles see them, as one, whichever process runs
 // there, or none. It keeps nothing: every question looks at the image, which outlives it. What it
 // shows stays valid until the image changes. What lies on a disk that is dead for good is there,
-// but nobody can be asked to remove it: it is found, and not listed.
+// but nobody can be asked to remove it: it is found, and not listed. Shards are shown
+// directly in `shards`, whichever batch holds them.
 
 #include <optional>
 #include <string>
@@ -15,6 +16,9 @@
 namespace dogfs::sim {
 
 class DiskModel;
+
+// "shards/x" for "shards/batch-000001/x", and "shards" for a batch and for its index.
+std::string without_batch(std::string path);
 
 class ImageDisk final : public DurableDisk {
  public:

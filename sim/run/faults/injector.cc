@@ -111,8 +111,10 @@ uint64_t Injector::shards_to_move(Host& host) const {
   uint64_t shards = 0;
   for (const std::string& directory : cluster_.data_directories()) {
     if (host.disk_image().find_durable(directory + "/draining") == nullptr) continue;
-    const auto files = host.disk_image().list(directory + "/shards");
-    shards += files ? files->size() : 0;
+    const std::string top = directory + "/shards";
+    const std::vector<DirectoryEntry> none;
+    for (const DirectoryEntry& entry : host.disk_image().list(top).value_or(none))
+      shards += entry.is_directory ? host.disk_image().list(top + "/" + entry.name)->size() : 1;
   }
   return shards;
 }

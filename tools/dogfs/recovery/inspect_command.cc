@@ -163,9 +163,7 @@ void show_identity(Output& output, const fs::path& directory) {
 void inspect_directory(Output& output, const fs::path& directory) {
   std::error_code error;
   std::vector<std::string> files;
-  for (const auto& entry : fs::directory_iterator(directory / "shards", error))
-    if (chunk::parse_file_name(entry.path().filename().string()))
-      files.push_back(entry.path().string());
+  for (const fs::path& file : shard_files_in(directory, error)) files.push_back(file.string());
   const size_t shards = files.size();
   std::error_code none;
   for (const auto& entry : fs::directory_iterator(directory / "appends", none))

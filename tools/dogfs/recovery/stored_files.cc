@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "core/chunk/append_file.h"
+#include "core/chunk/shard_batch.h"
 #include "core/chunk/shard_file.h"
 #include "core/chunk/store_identity.h"
 #include "nodes/client/procedures/recovery/rescue.h"
@@ -28,9 +29,9 @@ std::optional<ClusterId> cluster_of(const fs::path& data_directory) {
 
 void add_files(const fs::path& data_directory, Blocks& blocks) {
   std::error_code error;
-  for (const auto& entry : fs::directory_iterator(data_directory / "shards", error))
-    if (const auto name = chunk::parse_file_name(entry.path().filename().string()))
-      blocks[name->block].shards[name->generation].push_back(entry.path());
+  for (const fs::path& file : shard_files_in(data_directory, error))
+    if (const auto name = chunk::parse_file_name(file.filename().string()))
+      blocks[name->block].shards[name->generation].push_back(file);
   for (const auto& entry : fs::directory_iterator(data_directory / "appends", error))
     if (const auto name = chunk::parse_append_file_name(entry.path().filename().string()))
       blocks[name->block].logs.push_back(entry.path());
@@ -55,6 +56,22 @@ Result<std::vector<fs::path>> data_directories(const std::string& directory) {
 }
 
 }  // namespace
+
+std::vector<fs::path> shard_files_in(const fs::path& data_directory, std::error_code& error) {
+  std::vector<fs::path> files;
+  const auto add = [&](const fs::path& file) {
+    if (chunk::parse_file_name(file.filename().string())) files.push_back(file);
+  };
+  for (const auto& entry : fs::directory_iterator(data_directory / "shards", error)) {
+    add(entry.path());
+    if (!chunk::parse_batch_name(entry.path().filename().string())) continue;
+    std::error_code skipped;
+    for (fs::directory_iterator file(entry.path(), skipped), end; !skipped && file != end;
+         file.increment(skipped))
+      add(file->path());
+  }
+  return files;
+}
 
 Result<procedures::StoredFile> open_stored_file(const std::string& path) {
   std::error_code error;

@@ -2,9 +2,11 @@
 // Finds and opens the shard files and append logs in chunk servers' local data directories.
 // No server runs; every function blocks.
 
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "nodes/client/procedures/recovery/rescue.h"
@@ -13,6 +15,11 @@ namespace dogfs::tool {
 
 // kNotFound, kDenied, kInvalid: the file cannot be read.
 Result<procedures::StoredFile> open_stored_file(const std::string& path);
+
+// The shard files of one data directory, with those in subdirectories. `error` is set if the
+// directory has no `shards`. A subdirectory that cannot be listed is left out.
+std::vector<std::filesystem::path> shard_files_in(const std::filesystem::path& data_directory,
+                                                  std::error_code& error);
 
 // All blocks below these directories: data directories, or any that hold some. The newest first.
 // kInvalid: there are none; kPrecondition: they are of several clusters.

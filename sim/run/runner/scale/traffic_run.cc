@@ -10,6 +10,7 @@
 #include "nodes/client/memory_stream.h"
 #include "nodes/metadata/metadata_node.h"
 #include "sim/check/storage/shard_place.h"
+#include "sim/run/cluster/image_disk.h"
 #include "sim/run/runner/drills/drill_stage.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
@@ -135,7 +136,7 @@ class TrafficRun {
   ShardFiles shard_files() {
     ShardFiles files;
     for (Host* host : stage_.cluster().chunk())
-      for (const std::string& path : host->disk_image().durable_paths())
+      for (const std::string& path : ImageDisk(host->name(), host->disk_image()).files())
         if (path.starts_with(kShardsFolder)) files.emplace(host->id(), path);
     return files;
   }

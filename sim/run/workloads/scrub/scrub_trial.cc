@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/chunk/shard_batch.h"
 #include "sim/check/storage/shard_place.h"
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/cluster/cluster.h"
@@ -65,7 +66,10 @@ void ScrubTrial::spoil(Host& host) {
 std::vector<std::string> ScrubTrial::paths_of(const HeldShard& shard) const {
   const std::string file = std::string(kShardsFolder) + chunk::file_name(shard.name);
   std::vector<std::string> paths = cluster_.data_directories();
-  for (std::string& path : paths) path = path.empty() ? file : fmt::format("{}/{}", path, file);
+  const DiskImage& image = cluster_.find(shard.disk->name())->disk_image();
+  for (std::string& path : paths)
+    path = image.follow_durable(path.empty() ? file : fmt::format("{}/{}", path, file),
+                                chunk::kBatchPrefix);
   return paths;
 }
 

@@ -1,0 +1,30 @@
+// Disks: drives the batches of each store.
+#include "core/chunk/disks.h"
+#include "core/chunk/disks_directory.h"
+#include "core/env/complaint.h"
+
+namespace dogfs::chunk {
+namespace {
+
+constexpr Duration kTendBatchesAgainAfter = 10s;  // an error; a disk may also have returned by then
+
+}  // namespace
+
+Task<> Disks::tend_batches(Directory& directory) {
+  co_await batches_allowed_.wait();
+  Complaint complaint(env_);
+  for (;;) {
+    Store* const current = store(directory.number);
+    if (current != nullptr) {
+      if (!co_await current->batches_due().wait_for(kTendBatchesAgainAfter)) continue;
+      const auto tended = co_await current->tend_batches(options_.batch_shards_min);
+      if (tended) continue;
+      complaint.say("{}: shards are moved into subdirectories later: {}", directory.name,
+                    tended.error());
+      current->batches_due().set();
+    }
+    co_await env_.sleep(kTendBatchesAgainAfter);
+  }
+}
+
+}  // namespace dogfs::chunk

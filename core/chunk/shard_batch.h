@@ -1,0 +1,37 @@
+#pragma once
+// The names and the index of a batch: a subdirectory of `shards` that was filled once (README.md).
+// Pure; store_batches.cc does the waiting.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/chunk/shard_file.h"
+
+namespace dogfs::chunk {
+
+using BatchNumber = uint32_t;
+inline constexpr BatchNumber kNoBatch = 0;  // `shards` itself
+
+inline constexpr size_t kBatchShardsMin = 128;
+inline constexpr size_t kBatchShardsMax = 4096;
+inline constexpr size_t kBatchIndexBytesMax = 128 * kBatchShardsMax;
+inline constexpr std::string_view kBatchPrefix = "batch-";
+inline constexpr std::string_view kBatchIndexFile = "index";
+
+// "batch-000042".
+std::string batch_name(BatchNumber number);
+std::optional<BatchNumber> parse_batch_name(std::string_view text);
+
+std::string encode_batch_index(StoreId directory, BatchNumber number,
+                               std::span<const ShardFacts> shards);
+// kCorrupt: it is damaged, has another format, or belongs to another batch or data directory.
+Result<std::vector<ShardFacts>> decode_batch_index(ByteView bytes, StoreId directory,
+                                                   BatchNumber number);
+
+}  // namespace dogfs::chunk
