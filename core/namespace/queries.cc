@@ -94,7 +94,8 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
       return ClusterStatus{.settings = machine.settings_in_force(),
                            .counters = machine.counters(),
                            .file_bytes = machine.tables_->own_use(kRootDirectory).bytes,
-                           .map_version = machine.cluster_map().version()};
+                           .map_version = machine.cluster_map().version(),
+                           .space = machine.tables_->space()};
     }
   };
   if (!tables_->created()) {

@@ -520,6 +520,7 @@ Task<Result<ClusterStatus>> Client::cluster_status() {
                     .map = {},
                     .position = status.position,
                     .groups = parts_->calls.routes().groups()};
+  out.space = status.value.space;
   out.map.merge(std::move(changes.value));
   co_return out;
 }

@@ -67,6 +67,7 @@ struct ClusterStatus {
   placement::ClusterMap map;
   LogIndex position;
   std::vector<GroupId> groups = {};  // of the metadata, ascending
+  metadata::SpaceCounts space = {};
   // Only from procedures::status_with_schedules().
   std::vector<metadata::Schedule> schedules = {};
   WallTime schedules_at = {};

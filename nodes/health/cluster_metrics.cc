@@ -6,6 +6,7 @@
 #include "nodes/health/health.h"
 #include "nodes/health/master_key.h"
 #include "nodes/health/slow.h"
+#include "nodes/health/space_ledger.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -66,6 +67,7 @@ void describe_cluster(const GroupView& group, const ClusterStatus& status, Metri
   metrics.add("dogfs_file_bytes", "The length of all files.", status.file_bytes);
   metrics.add("dogfs_garbage_bytes", "Shards that wait to be deleted.",
               status.counters.garbage_bytes);
+  describe_space(space_ledger(status), metrics);
   describe_groups(group, metrics);
   describe_master_key(group, metrics);
   describe_repair(group.repair, metrics);

@@ -18,6 +18,7 @@
 #include "nodes/health/memory.h"
 #include "nodes/health/overload.h"
 #include "nodes/health/slow.h"
+#include "nodes/health/space_ledger.h"
 #include "nodes/health/summary.h"
 
 namespace dogfs::nodes {
@@ -435,6 +436,7 @@ json status_json(const GroupView& group, const ClusterStatus& status) {
           {"files", counters.files},
           {"directories", counters.directories},
           {"file_bytes", status.file_bytes},
+          {"space", space_json(space_ledger(status))},
           {"blocks", counters.blocks},
           {"blocks_to_repair", known(repair.blocks)},
           {"blocks_at_risk", known(repair.at_risk)},

@@ -13,6 +13,7 @@
 #include "core/proto/namespace_codec.h"
 #include "core/repair/rows.h"
 #include "nodes/metadata/partition/group_directory.h"
+#include "nodes/metadata/partition/group_sums.h"
 #include "nodes/metadata/raft/leader_pace.h"
 
 namespace dogfs::nodes {
@@ -127,8 +128,7 @@ proto::GroupStatus GroupReplica::status() {
   status.set_load(load_);
   status.set_files(tables.counters().files);
   status.set_shared_directories(tables.shared_directories());
-  status.set_counters(metadata::pack(tables.counters()));
-  status.set_file_bytes(tables.own_use(metadata::kRootDirectory).bytes);
+  describe_sums(tables, status);
   status.set_refused_outcomes(static_cast<uint32_t>(coordinator.refused_outcomes()));
   describe_members(status);
   describe_blocks(status);

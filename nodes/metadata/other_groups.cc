@@ -5,10 +5,10 @@
 
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
-#include "core/namespace/store/groups/packing.h"
 #include "core/proto/metadata.pb.h"
 #include "nodes/metadata/group_replica.h"
 #include "nodes/metadata/partition/group_directory.h"
+#include "nodes/metadata/partition/group_sums.h"
 #include "nodes/transport/lost_group.h"
 
 namespace dogfs::nodes {
@@ -70,6 +70,13 @@ OtherGroups::OtherGroups(Env& env, GroupReplica& root, GroupDirectory& directory
   root_.repair.set_others([this](const placement::Node& node) { return do_without(node); });
   root_.requests.set_others([this](metadata::ClusterStatus& status) { add_to(status); },
                             [this] { return survey(); });
+  root_.requests.set_current_space([this](placement::Node& node) {
+    const repair::Space heard = root_.repair.heard_of(node.id).space;
+    // Mutant M4202: df shows the space that the log has recorded.
+    if (!root_.group.leading() || heard.capacity_bytes == 0 || MUTANT("M4202")) return;
+    node.capacity_bytes = heard.capacity_bytes;
+    node.used_bytes = heard.used_bytes;
+  });
 }
 
 std::vector<GroupId> OtherGroups::others() const {
@@ -168,6 +175,8 @@ std::vector<proto::GroupStatus> OtherGroups::statuses() const {
   for (const GroupId group : others()) all.push_back(directory_.status(group));
   for (proto::GroupStatus& status : all) {
     status.clear_counters();
+    status.clear_all_counters();
+    status.clear_space();
     status.clear_repair();
     status.clear_unreadable_blocks();
     status.clear_unneeded();
@@ -196,19 +205,7 @@ void OtherGroups::name_directories(proto::GroupStatus& status) const {
 }
 
 void OtherGroups::add_to(metadata::ClusterStatus& status) const {
-  for (const GroupId group : others()) {
-    const proto::GroupStatus& told = directory_.last_status(group);
-    auto part =
-        metadata::unpack<metadata::Counters>(told.counters()).value_or(metadata::Counters());
-    part.sessions = 0;  // a client has one in each group that it uses
-    std::apply(
-        [&](auto&... sums) {
-          std::apply([&](const auto&... parts) { ((sums += parts), ...); },
-                     metadata::packing::members(part));
-        },
-        metadata::packing::members(status.counters));
-    status.file_bytes += told.file_bytes();
-  }
+  for (const GroupId group : others()) add_sums(directory_.last_status(group), status);
 }
 
 // The report counts as surveyed only if every group has reported, with the present cluster map.

@@ -1,6 +1,8 @@
 // FileSystem: the requests on attributes and free space.
 
 #include "core/namespace/api/cluster_version.h"
+#include "core/placement/file_room.h"
+#include "core/placement/reserve.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 #include "nodes/transport/session.h"
@@ -154,13 +156,22 @@ Task<Attempt<Space>> FileSystem::cluster_space(placement::Policy policy) {
     servers_asked_ = parts_.env.now();
   }
   Space out{.entries = kEntriesShown, .free_entries = kEntriesShown};
-  for (const placement::Node& node : servers_->nodes) {
+  placement::ClusterMap all_live;
+  for (placement::Node node : servers_->nodes) {
     if (node.kind != placement::NodeKind::kChunk || node.state == placement::NodeState::kGone)
       continue;
-    out.bytes += node.capacity_bytes / policy.width() * policy.data_shards();
-    if (node.state == placement::NodeState::kLive)
-      out.free_bytes += node.free_bytes() / policy.width() * policy.data_shards();
+    const uint64_t reserve =
+        placement::kept_from(placement::RoomUse::kNewData, node.capacity_bytes, node.disks);
+    out.bytes += (node.capacity_bytes - reserve) / policy.width() * policy.data_shards();
+    // Programs must not take an outage for a full disk.
+    if (node.state != placement::NodeState::kDraining) node.state = placement::NodeState::kLive;
+    all_live.restore(std::move(node));
   }
+  placement::ClusterMap map;
+  map.merge(*servers_);
+  placement::FileRoom room = placement::file_room(map, policy);
+  if (room.live < policy.width()) room = placement::file_room(all_live, policy);
+  out.free_bytes = std::min(out.bytes, room.bytes);
   co_return out;
 }
 

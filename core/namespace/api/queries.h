@@ -20,6 +20,7 @@
 #include "core/namespace/api/objects/object_queries.h"
 #include "core/namespace/api/posix/inode_queries.h"
 #include "core/namespace/api/posix/lease_queries.h"
+#include "core/namespace/api/space_counts.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/policy.h"
 
@@ -117,17 +118,18 @@ struct Use {
   uint64_t bytes = 0;
   uint64_t entries = 0;  // files and directories
   // The rest is not told to clients.
-  uint64_t locked = 0;      // files (rules/objects/locks.h)
-  uint64_t versions = 0;    // noncurrent versions and delete markers; they are entries, too
-  uint64_t keys = 0;        // the other files, and directories that are not only implied
-  uint64_t plain = 0;       // files with unencrypted bytes
-  uint64_t links = 0;       // further names of files with hard links
-  uint64_t unfinished = 0;  // versions (rules/objects/unfinished_versions.h)
+  uint64_t locked = 0;         // files (rules/objects/locks.h)
+  uint64_t versions = 0;       // noncurrent versions and delete markers; they are entries, too
+  uint64_t keys = 0;           // the other files, and directories that are not only implied
+  uint64_t plain = 0;          // files with unencrypted bytes
+  uint64_t links = 0;          // further names of files with hard links
+  uint64_t unfinished = 0;     // versions (rules/objects/unfinished_versions.h)
+  uint64_t version_bytes = 0;  // of `bytes`; only a group's own sums have them
   bool operator==(const Use&) const = default;
 };
-inline constexpr uint64_t Use::* kUseMembers[] = {&Use::bytes,    &Use::entries,   &Use::locked,
-                                                  &Use::versions, &Use::keys,      &Use::plain,
-                                                  &Use::links,    &Use::unfinished};
+inline constexpr uint64_t Use::* kUseMembers[] = {
+    &Use::bytes, &Use::entries, &Use::locked,     &Use::versions,     &Use::keys,
+    &Use::plain, &Use::links,   &Use::unfinished, &Use::version_bytes};
 
 struct DirectoryUse {
   Use use;
@@ -194,6 +196,7 @@ struct BlockReferrers {
   bool operator==(const BlockReferrers&) const = default;
 };
 
+// Groups send these to each other by position, so a new member goes to the end.
 struct Counters {
   uint64_t files = 0;        // linked ones, and those of trees being removed
   uint64_t directories = 0;  // the root counts
@@ -233,6 +236,7 @@ struct ClusterStatus {
   Counters counters;
   uint64_t file_bytes = 0;  // of all files that have a name, as long as they are
   MapVersion map_version;
+  SpaceCounts space = {};
   void describe(auto& fields) {
     fields(1, "cluster", settings.cluster);
     fields(2, "incarnation", settings.incarnation);
@@ -262,6 +266,7 @@ struct ClusterStatus {
     fields(26, "strategy", settings.strategy);
     fields(60, "refuses_stand_ins", settings.refuses_stand_ins);
     fields(61, "stand_in_blocks", counters.stand_in_blocks);
+    fields.if_set(90, "space", space);
   }
   bool operator==(const ClusterStatus&) const = default;
 };

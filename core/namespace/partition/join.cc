@@ -40,7 +40,8 @@ Result<> check_derived(const Tables& group) {
     if (use != group.own_use(directory))
       return fail(Code::kCorrupt, "group {} has a wrong sum for directory {}", id, directory);
   if (scan.unsealed != group.unsealed() || scan.unfinished != group.unfinished() ||
-      scan.retentions != group.retentions() || group.scan_counters() != group.counters())
+      scan.retentions != group.retentions() || group.scan_counters() != group.counters() ||
+      !group.space_adds_up())
     return fail(Code::kCorrupt, "the counters or the lists of group {} differ from its rows", id);
   return {};
 }

@@ -553,6 +553,7 @@ Result<> check_derived(const Contents& all, const Tables& tables) {
   }
   if (tables.unsealed() != scan.unsealed) return broken("files with an open end miscounted");
   if (tables.unfinished() != scan.unfinished) return broken("unfinished versions miscounted");
+  if (!tables.space_adds_up()) return broken("space miscounted");
   return {};
 }
 

@@ -163,6 +163,10 @@ class Tables {
     return std::exchange(listeners_, listeners) == listeners;
   }
   const Counters& counters() const { return counters_; }
+  // Of this group, without a walk; in tables_space.cc.
+  SpaceCounts space() const;
+  // The sums behind space() agree with a recount of the rows.
+  bool space_adds_up() const;
   // Keys of the outbox rows that RemoveStep works on, and of those of garbage per slot.
   const std::set<std::string>& removals() const { return backlog(removals_); }
   const std::map<Slot, uint64_t>& garbage_slots() const { return garbage_slots_; }
@@ -266,6 +270,7 @@ class Tables {
     std::map<FileHandle, InodeId> unsealed;  // as unsealed()
     std::map<FileHandle, InodeId> unfinished;
     Retentions retentions;
+    std::multiset<FileHandle> growing_versions;
     uint64_t steps = 0;  // rows and directories looked at
   };
   UseScan scan_uses() const;
@@ -373,6 +378,7 @@ class Tables {
     Layout layout;
     bool implied = false;
     bool has_default_acl = false;
+    bool holds_parts = false;  // it is a multipart upload
     LogIndex use_changed_at;
     LogIndex holding_changed_at;
   };
@@ -380,8 +386,9 @@ class Tables {
   uint64_t sum_upwards(std::map<InodeId, Use>& uses) const;
   // Adds what the entry holds to the directory and all above it, or takes it away.
   void count_entry(InodeId directory, std::string_view name, const DentryRow& entry, int sign);
-  // The same for a name of this group.
-  void count_named(InodeId directory, const DentryRow& entry, int sign, bool version = false);
+  // The same for a name of this group. `version` is absent where only the file changes.
+  void count_named(InodeId directory, const DentryRow& entry, int sign,
+                   std::optional<bool> version = {});
   // Copies of rows and names count in the group that owns them.
   bool counts_all() const { return own_ != nullptr || !partitioned(); }
   bool counts_name(InodeId directory, std::string_view name) const;
@@ -422,6 +429,17 @@ class Tables {
   void account_pack_block(BlockId block, std::string_view value, int sign);
   void account_referrer(BlockId block, std::string_view value, int sign);
   void account_group_row(const key::Parsed& parsed, std::string_view value, int sign);
+  struct SpaceSums {
+    SpaceCounts counts;        // without those that space() looks up
+    uint64_t named_bytes = 0;  // of all files with a name, in removed trees too
+    // Noncurrent versions whose last append block was open: no other version changes its length.
+    std::multiset<FileHandle> growing_versions;
+  };
+  static void count_space(SpaceCounts& counts, Tag tag, std::string_view value, int sign);
+  // Returns the file's part of Use::version_bytes.
+  uint64_t count_space_of_name(FileHandle file, const FileRow& row, int sign,
+                               std::optional<bool> version);
+  SpaceSums scan_space() const;
   void note_change(const std::string& key, Tag tag);
   void note_sparse(BlockId block);
   void account_directory_name(const key::Parsed& parsed, std::string_view value, int sign);
@@ -430,6 +448,7 @@ class Tables {
 
   BTree rows_;
   Counters counters_;
+  SpaceSums space_;
   std::set<std::string> removals_;
   std::map<Slot, uint64_t> garbage_slots_;
   std::map<FileHandle, OpenUpload> uploads_;

@@ -53,7 +53,10 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
   if (listeners_ != nullptr)
     for (RowListener* listener : *listeners_) listener->row_changed(parsed, value, sign);
   count(row_bytes_, sign, sizeof(parsed.id) + 1 + parsed.tail.size() + value.size());
-  if (counts_row(parsed)) count_row(counters_, parsed, value, sign);
+  if (counts_row(parsed)) {
+    count_row(counters_, parsed, value, sign);
+    count_space(space_.counts, parsed.tag, value, sign);
+  }
   switch (parsed.tag) {
     case Tag::kShared:
     case Tag::kLock:
@@ -110,6 +113,11 @@ void Tables::account_objects(InodeId directory, const DirectoryRow& row, int sig
   }
   auto key = find_label(labels, LabelKind::kXattr, kKeyLabel);
   if (!key || key->size() > limits::kKeyBytesMax) return;
+  if (row.parent) {
+    Directory& parts = directories_[directory];
+    parts.holds_parts = sign > 0;
+    count(space_.counts.part_bytes, sign, parts.below.bytes);
+  }
   MultipartUpload upload{row.parent, *std::move(key), directory};
   sign > 0 ? void(multipart_uploads_.insert(std::move(upload)))
            : void(multipart_uploads_.erase(upload));

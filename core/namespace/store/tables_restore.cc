@@ -80,6 +80,8 @@ void Tables::finish_restore() {
   unsealed_ = std::move(scan.unsealed);
   unfinished_ = std::move(scan.unfinished);
   retentions_ = std::move(scan.retentions);
+  space_ = scan_space();
+  space_.growing_versions = std::move(scan.growing_versions);
 }
 
 }  // namespace dogfs::metadata

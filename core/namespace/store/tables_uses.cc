@@ -92,15 +92,18 @@ void Tables::count_entry(InodeId directory, std::string_view name, const DentryR
     count_upwards(directory, own_use(entry.id), sign);
 }
 
-void Tables::count_named(InodeId directory, const DentryRow& entry, int sign, bool version) {
+void Tables::count_named(InodeId directory, const DentryRow& entry, int sign,
+                         std::optional<bool> version) {
   if (packs_ && entry.id == packs_) return;
-  Use amount{.bytes = 0, .entries = 1, .versions = version ? 1u : 0u, .keys = version ? 0u : 1u};
+  const uint64_t versions = version.value_or(false) ? 1 : 0;
+  Use amount{.bytes = 0, .entries = 1, .versions = versions, .keys = 1 - versions};
   if (entry.kind == EntryKind::kDirectory) {
     amount = own_use(entry.id);
     ++amount.entries;
     amount.keys += implied(entry.id) ? 0 : 1;
   } else if (const auto row = file(entry.file())) {
     add_file_to_use(*row, amount);
+    amount.version_bytes = count_space_of_name(entry.file(), *row, sign, version);
     if (row->unsealed()) note_unsealed(directory, entry, sign);
     if (amount.unfinished > 0 && sign > 0) unfinished_[entry.file()] = directory;
     if (amount.unfinished > 0 && sign < 0) unfinished_.erase(entry.file());
@@ -119,6 +122,7 @@ void Tables::count_upwards(InodeId directory, const Use& amount, int sign) {
     Directory& counted = here->second;
     const Holding before = holding_of(counted.below);
     count(counted.below, sign, amount);
+    if (counted.holds_parts) count(space_.counts.part_bytes, sign, amount.bytes);
     counted.use_changed_at = journal_.now();
     if (holding_of(counted.below) != before) counted.holding_changed_at = journal_.now();
     if (directory == packs_) return;
@@ -153,7 +157,9 @@ Tables::UseScan Tables::scan_uses() const {
     const auto row = file(entry.file());
     if (!row) continue;
     add_file_to_use(*row, use);
+    if (is_version_name(parsed.tail)) use.version_bytes += row->length();
     if (row->unsealed()) out.unsealed[entry.file()] = id;
+    if (row->unsealed() && is_version_name(parsed.tail)) out.growing_versions.insert(entry.file());
     if (row->posix.writer != 0) out.unfinished[entry.file()] = id;
     note_retention(out.retentions, entry.file(), *row, id);
   }

@@ -96,6 +96,8 @@ metadata::QueryResponse RequestService::answer(const metadata::StateMachine& vie
   });
   if (!answer && answer.error().is(Code::kDenied)) Audit::refusal(parts_.env, peer, question);
   if (answer && question.route) add_name_hint(view.tables(), *answer);
+  if (auto* map = answer && update_space_ ? std::get_if<placement::MapChanges>(&*answer) : nullptr)
+    for (placement::Node& node : map->nodes) update_space_(node);
   if (answer) capability::Issuer(parts_.env.trust(), view.tables(), peer.principal).grant(*answer);
   return answer;
 }

@@ -45,6 +45,11 @@ class RequestService {
   // For the root group: `add` adds to a status what `survey` has heard from the other groups.
   void set_others(std::function<void(metadata::ClusterStatus&)> add,
                   std::function<Task<>()> survey);
+  // The log records only large changes of free space. `update` gives a server in the maps that
+  // clients get the figures of its last heartbeat.
+  void set_current_space(std::function<void(placement::Node&)> update) {
+    update_space_ = std::move(update);
+  }
 
   // `command` is decoded from the call.
   void execute(rpc::Call call, rpc::Responder respond, metadata::Command command);
@@ -102,6 +107,7 @@ class RequestService {
   Nursery* children_ = nullptr;  // while run() does
   std::function<void(metadata::ClusterStatus&)> add_others_;
   std::function<Task<>()> survey_others_;
+  std::function<void(placement::Node&)> update_space_;
   uint64_t served_ = 0;
 };
 

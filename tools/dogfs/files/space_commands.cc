@@ -5,11 +5,13 @@
 #include <fmt/ranges.h>
 
 #include "core/base/words.h"
+#include "core/namespace/api/stand_ins.h"
 #include "core/placement/failure_domains.h"
+#include "core/placement/file_room.h"
+#include "nodes/health/space_ledger.h"
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/cli/text/quantity.h"
 #include "tools/dogfs/cli/text/table.h"
-#include "tools/dogfs/files/room.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_files.h"
 #include "tools/dogfs/transfer/remote_path.h"
@@ -82,80 +84,80 @@ struct SpaceRequest {
   std::string cluster;
   std::string path;
   bool human = false;
+
+  std::string size(uint64_t bytes) const {
+    return human ? short_bytes(bytes) : fmt::to_string(bytes);
+  }
 };
 
-struct Room {
-  uint64_t bytes = 0;
-  uint32_t needed = 0;  // servers, to store anything
-  uint32_t live = 0;
-};
-
-Room room_for(const placement::Policy& policy, const placement::ClusterMap& map) {
-  std::vector<uint64_t> free;
-  for (const auto& [id, node] : map.nodes())
-    if (node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kLive)
-      free.push_back(node.free_bytes());
-  const auto live = static_cast<uint32_t>(free.size());
-  const bool enough_joined = map.registered(placement::NodeKind::kChunk) >= policy.width();
-  const uint32_t needed = enough_joined ? policy.min_shards() : policy.width();
-  const uint64_t shards = shard_room(std::move(free), policy.width(), needed);
-  return {shards * policy.data_shards(), needed, live};
+void print_ledger(Output& output, const SpaceRequest& request, const nodes::SpaceLedger& ledger,
+                  uint64_t servers) {
+  constexpr auto kRight = Table::Align::kRight;
+  Table disks(
+      {{"SIZE", kRight}, {"USED", kRight}, {"FREE", kRight}, {"USED", kRight}, {"DISKS OF"}});
+  disks.add({request.size(ledger.capacity), request.size(ledger.used),
+             request.size(ledger.capacity - ledger.used),
+             fmt::format("{}%", ledger.used / (ledger.capacity / 100 + 1)),
+             counted(servers, "chunk server")});
+  disks.print(output);
+  output.line("");
+  Table lines({{"USED", kRight}, {"AS"}});
+  for (const nodes::LedgerLine& line : nodes::kLedgerLines)
+    if (const uint64_t bytes = ledger.*line.bytes; bytes > 0 || !line.deducted)
+      lines.add({(line.deducted ? "-" : "") + request.size(bytes), std::string(line.title)});
+  lines.print(output);
+  output.line("");
+  output.line(fmt::format("{} of the free bytes are kept for repair and rewriting",
+                          request.size(ledger.reserve)));
 }
 
 Task<Result<void>> show_space(Context context, SpaceRequest request) {
   CO_TRY(path, remote_path(request.path));
   CO_TRY(found, co_await context.client.stat(path));
   CO_TRY(status, co_await context.client.cluster_status());
-  uint64_t capacity = 0;
-  uint64_t free = 0;
-  uint64_t servers = 0;
   std::vector<std::string> silent;
-  for (const auto& [id, node] : status.map.nodes()) {
-    if (node.kind != placement::NodeKind::kChunk || node.state == placement::NodeState::kGone)
-      continue;
-    // It takes nothing, and nothing can be freed there.
-    if (node.state == placement::NodeState::kSuspect || node.state == placement::NodeState::kDead) {
+  for (const auto& [id, node] : status.map.nodes())
+    if (node.kind == placement::NodeKind::kChunk &&
+        (node.state == placement::NodeState::kSuspect || node.state == placement::NodeState::kDead))
       silent.push_back(node.name);
-      continue;
-    }
-    ++servers;
-    capacity += node.capacity_bytes;
-    free += node.free_bytes();
-  }
+  const uint64_t servers = status.map.registered(placement::NodeKind::kChunk) - silent.size();
   const auto& policy = found.attributes.policy;
-  const Room room = room_for(policy, status.map);
-  show_row(context.output, {{"servers", servers},
-                            {"silent_servers", silent.size()},
-                            {"capacity_bytes", capacity},
-                            {"used_bytes", capacity - free},
-                            {"free_bytes", free},
-                            {"file_bytes", status.file_bytes},
-                            {"path", path},
-                            {"policy", policy.text()},
-                            {"room_bytes", room.bytes}});
-  const auto size = [&](uint64_t bytes) {
-    return request.human ? short_bytes(bytes) : fmt::to_string(bytes);
-  };
+  placement::FileRoom room = placement::file_room(status.map, policy);
+  std::string stored_as = policy.text();
+  if (metadata::allows_stand_ins(status.settings) &&
+      placement::map_for_stand_ins(status.map, policy, {})) {
+    const placement::Policy stand_in = placement::stand_in_policy(policy);
+    room = placement::file_room(status.map, stand_in);
+    stored_as = fmt::format("{} until enough servers answer for {}", stand_in.text(), stored_as);
+  }
+  const nodes::SpaceLedger ledger = nodes::space_ledger(status);
+  Row row{{"servers", servers},
+          {"silent_servers", silent.size()},
+          {"capacity_bytes", ledger.capacity},
+          {"used_bytes", ledger.used},
+          {"free_bytes", ledger.capacity - ledger.used},
+          {"reserve_bytes", ledger.reserve},
+          {"file_bytes", status.file_bytes},
+          {"path", path},
+          {"policy", policy.text()},
+          {"room_bytes", room.bytes}};
+  for (const nodes::LedgerLine& line : nodes::kLedgerLines)
+    row.emplace_back(fmt::format("{}_bytes", line.kind), ledger.*line.bytes);
   Output& output = context.output;
-  constexpr auto kRight = Table::Align::kRight;
-  Table table(
-      {{"SIZE", kRight}, {"USED", kRight}, {"FREE", kRight}, {"USED", kRight}, {"DISKS OF"}});
-  const uint64_t percent = (capacity - free) / (capacity / 100 + 1);
-  table.add({size(capacity), size(capacity - free), size(free), fmt::format("{}%", percent),
-             counted(servers, "chunk server")});
-  table.print(output);
+  show_row(output, row);
+  print_ledger(output, request, ledger, servers);
   if (!silent.empty())
     output.line(fmt::format("no answer comes from {}: not counted above", fmt::join(silent, ", ")));
   if (servers > 1 && placement::FailureDomains(status.map).one_machine())
     output.line("all servers are on one machine; a disk that they share counts once for each");
-  const std::string files = fmt::format("files have {} bytes; ", size(status.file_bytes));
+  const std::string files = fmt::format("files have {} bytes; ", request.size(status.file_bytes));
   if (room.live < room.needed)
     output.line(files + fmt::format("nothing fits: {} needs {} servers, and {} {} live",
                                     policy.text(), room.needed, room.live,
                                     room.live == 1 ? "is" : "are"));
   else
-    output.line(files + fmt::format("{} more fit into {}, stored as {}", size(room.bytes),
-                                    printable(path), policy.text()));
+    output.line(files + fmt::format("{} more fit into {}, stored as {}", request.size(room.bytes),
+                                    printable(path), stored_as));
   co_return Result<void>();
 }
 

@@ -9,6 +9,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/blocks.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/pack_room.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/locks.h"
@@ -208,6 +209,7 @@ Response open_already(const Tables& tables, const Target& target, std::string_vi
 }
 
 Result<> check_may_grow(const Tables& tables, const Target& target) {
+  if (target.row.pack) TRY_VOID(check_room_for_pack(tables));
   if (target.row.extents.size() >= limits::kFileBlocksMax) {
     return fail(Code::kTooLarge, "the file has {} blocks, which is the most; go on in a new file",
                 limits::kFileBlocksMax);

@@ -34,7 +34,7 @@ auto members(T& x) {
     return std::tie(x.files, x.directories, x.uploads, x.sessions, x.blocks,
                     x.blocks_below_full_width, x.garbage_blocks, x.garbage_bytes, x.append_blocks,
                     x.former_generations, x.placed_bytes, x.pack_bytes, x.packed_bytes,
-                    x.block_bytes, x.known_blocks, x.stand_in_blocks);
+                    x.block_bytes, x.known_blocks);
   } else {
     return x.fields();
   }

@@ -7,6 +7,7 @@ import { actions, button, fill, h, pageTitle, quiet, state, update } from '../do
 import { cancelDrain, drain, giveUp } from './drain.js';
 import { findingItems, outageItem, startLine } from './health.js';
 import { metadataGroups, metadataServers } from './metadata.js';
+import { spaceLedger } from './space.js';
 import { cluster, following, hasFinding } from '../status.js';
 import { charts, loadOf, rate } from './traffic.js';
 import { byName, clock, compareNames, count, date, duration, sentence, size } from '../words.js';
@@ -69,11 +70,12 @@ export class Cluster {
     this.opened = path.slice(1);
     this.findings = h('section', { class: 'health', 'aria-label': 'Health' });
     this.servers = h('section', { 'aria-label': 'Chunk servers' });
+    this.space = h('section', { 'aria-label': 'Space' });
     this.members = h('section', { 'aria-label': 'Metadata servers' });
     this.groups = h('section', { 'aria-label': 'Metadata groups' });
     const graphs = h('div', { class: 'charts' }, charts());
     this.traffic = h('section', { 'aria-label': 'Traffic' }, h('h2', {}, 'Traffic'), graphs);
-    fill(place, h('div', { class: 'page cluster' }, pageTitle('Cluster'), this.findings, h('div', { class: 'parts' }, this.servers, this.members, this.groups, this.traffic)));
+    fill(place, h('div', { class: 'page cluster' }, pageTitle('Cluster'), this.findings, h('div', { class: 'parts' }, this.servers, this.space, this.members, this.groups, this.traffic)));
     events.addEventListener('traffic', () => fill(graphs, charts()), { signal });
     events.addEventListener('cluster', () => this.show(), { signal });
     following(async () => {
@@ -92,6 +94,7 @@ export class Cluster {
     update(this.servers, h('h2', {}, 'Chunk servers'), this.chunk ? [spaceWords(status, this.chunk), this.zones()]
       : quiet(outage ? 'Their state is unknown until the cluster answers.' : 'Asking the servers…'));
     this.servers.classList.toggle('stale', Boolean(outage));
+    update(this.space, !outage && status?.space && spaceLedger(status.space, hasFinding('GROUP_NO_QUORUM')));
     this.traffic.hidden = Boolean(outage);
     update(this.members, metadataServers(this.group));
     update(this.groups, metadataGroups(this.group, this.layout));

@@ -1,10 +1,12 @@
-#include "tools/dogfs/files/room.h"
+#include "core/placement/file_room.h"
 
 #include <algorithm>
 #include <functional>
 #include <numeric>
 
-namespace dogfs::tool {
+#include "core/placement/reserve.h"
+
+namespace dogfs::placement {
 namespace {
 
 // Shards of t bytes fit when the sum of min(free, t) is at least width * t. That is so when,
@@ -23,6 +25,17 @@ uint64_t room_at_width(const std::vector<uint64_t>& free, uint32_t width) {
 
 }  // namespace
 
+FileRoom file_room(const ClusterMap& map, const Policy& policy) {
+  std::vector<uint64_t> free;
+  for (const auto& [id, node] : map.nodes())
+    if (node.kind == NodeKind::kChunk && node.state == NodeState::kLive)
+      free.push_back(free_for(node, RoomUse::kNewData));
+  const auto live = static_cast<uint32_t>(free.size());
+  const bool enough_joined = map.registered(NodeKind::kChunk) >= policy.width();
+  const uint32_t needed = enough_joined ? policy.min_shards() : policy.width();
+  return {shard_room(std::move(free), policy.width(), needed) * policy.data_shards(), needed, live};
+}
+
 uint64_t shard_room(std::vector<uint64_t> free, uint32_t width, uint32_t needed) {
   std::ranges::sort(free, std::greater());
   uint64_t all = 0;
@@ -34,4 +47,4 @@ uint64_t shard_room(std::vector<uint64_t> free, uint32_t width, uint32_t needed)
   return all;
 }
 
-}  // namespace dogfs::tool
+}  // namespace dogfs::placement

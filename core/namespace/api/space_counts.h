@@ -1,0 +1,41 @@
+#pragma once
+// SpaceCounts: the sums of the metadata that the ledger of space (nodes/health/space_ledger.h) is
+// made of. Each group counts its own rows and names, and the cluster's counts are their sum.
+
+#include <cstdint>
+
+namespace dogfs::metadata {
+
+// Groups send these to each other by position, so a new member goes to the end.
+struct SpaceCounts {
+  // Lengths of files. The first three are parts of ClusterStatus::file_bytes.
+  uint64_t version_bytes = 0;  // noncurrent versions outside the trash
+  uint64_t trash_bytes = 0;
+  uint64_t part_bytes = 0;     // of multipart uploads
+  uint64_t upload_bytes = 0;   // of running puts, with the blocks that are only allocated
+  uint64_t removed_bytes = 0;  // without a path: still open somewhere, or being taken apart
+  // Bytes of blocks in use, without redundancy.
+  uint64_t allocated_bytes = 0;  // not committed yet
+  uint64_t data_bytes = 0;       // known to be stored
+  uint64_t dead_bytes = 0;       // of data_bytes: no file or snapshot has them
+  uint64_t snapshot_bytes = 0;   // of data_bytes: only snapshots have them
+  // Bytes on disks.
+  uint64_t shard_bytes = 0;     // that store data_bytes
+  uint64_t pack_log_bytes = 0;  // replicas of packs, before their conversion and shortly after
+  void describe(auto& fields) {
+    fields(1, "version_bytes", version_bytes);
+    fields(2, "trash_bytes", trash_bytes);
+    fields(3, "part_bytes", part_bytes);
+    fields(4, "upload_bytes", upload_bytes);
+    fields(5, "removed_bytes", removed_bytes);
+    fields(6, "allocated_bytes", allocated_bytes);
+    fields(7, "data_bytes", data_bytes);
+    fields(8, "dead_bytes", dead_bytes);
+    fields(9, "snapshot_bytes", snapshot_bytes);
+    fields(10, "shard_bytes", shard_bytes);
+    fields(11, "pack_log_bytes", pack_log_bytes);
+  }
+  bool operator==(const SpaceCounts&) const = default;
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,40 @@
+// Space: what the used bytes of the disks consist of, as in `dogfs df`.
+
+import { command } from '../commands.js';
+import { h, quiet } from '../dom.js';
+import { count, size } from '../words.js';
+
+const lines = [
+  ['live', 'Live data'],
+  ['version', 'Noncurrent versions'],
+  ['trash', 'Trash'],
+  ['upload', 'Unfinished uploads'],
+  ['saved', 'Saved by shared blocks, holes and inline files', 'deducted'],
+  ['snapshot', 'Held by snapshots'],
+  ['dead', 'Dead bytes in blocks'],
+  ['redundancy', 'Redundancy'],
+  ['waiting', 'Waiting for deletion'],
+  ['absent', 'On servers that have not reported it', 'deducted'],
+  ['other', 'Overhead and other programs'],
+];
+
+function row(title, bytes, { share = 0, deducted } = {}) {
+  const bar = share > 0 && h('i', { class: deducted });
+  if (bar) bar.style.width = `${(100 * share).toFixed(1)}%`;
+  return h('tr', {}, h('th', { scope: 'row' }, title),
+    h('td', { title: count(bytes, 'byte') }, deducted && '−', bytes > 0 ? size(bytes) : '0'), h('td', { 'aria-hidden': 'true' }, bar));
+}
+
+// `incomplete`: a metadata group does not answer.
+export function spaceLedger(space, incomplete) {
+  const shown = lines.map(([kind, title, deducted]) => ({ title, deducted, bytes: space[`${kind}_bytes`] })).filter(({ bytes, deducted }) => bytes > 0 || !deducted);
+  const largest = Math.max(1, ...shown.map(({ bytes }) => bytes));
+  const available = space.capacity_bytes - space.used_bytes - space.reserve_bytes;
+  return [h('h2', {}, 'Space'),
+    h('p', {}, `New data may take ${size(available)} of the disks. Another ${size(space.reserve_bytes)} are kept for repair and rewriting.`),
+    incomplete && quiet('A metadata group does not answer, so its share of these figures is old or missing.'),
+    h('table', { class: 'ledger', 'aria-label': 'Used space' },
+      h('tbody', {}, shown.map(({ title, bytes, deducted }) => row(title, bytes, { share: bytes / largest, deducted }))),
+      h('tfoot', {}, row(`Used, of ${size(space.capacity_bytes)}`, space.used_bytes))),
+    command('dogfs df -h')];
+}

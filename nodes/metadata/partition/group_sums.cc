@@ -1,0 +1,51 @@
+#include "nodes/metadata/partition/group_sums.h"
+
+#include <array>
+#include <bit>
+
+#include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
+#include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/tables.h"
+#include "core/proto/metadata.pb.h"
+
+namespace dogfs::nodes {
+namespace {
+
+// Of a struct whose members are all uint64_t.
+template <class Sums>
+auto sums_as_list(const Sums& sums) {
+  return std::bit_cast<std::array<uint64_t, sizeof(Sums) / sizeof(uint64_t)>>(sums);
+}
+
+template <class Sums>
+void add_list_to(Sums& sums, const auto& parts) {
+  auto list = sums_as_list(sums);
+  for (size_t i = 0; const uint64_t part : parts)
+    if (i < list.size()) list[i++] += part;
+  sums = std::bit_cast<Sums>(list);
+}
+
+}  // namespace
+
+void describe_sums(const metadata::Tables& tables, proto::GroupStatus& status) {
+  if (tables.settings().settings.cluster_version < metadata::kAgingVersion)
+    status.set_counters(metadata::pack(tables.counters()));
+  for (const uint64_t sum : sums_as_list(tables.counters())) status.add_all_counters(sum);
+  for (const uint64_t sum : sums_as_list(tables.space())) status.add_space(sum);
+  status.set_file_bytes(tables.own_use(metadata::kRootDirectory).bytes);
+}
+
+void add_sums(const proto::GroupStatus& told, metadata::ClusterStatus& status) {
+  const uint64_t sessions = status.counters.sessions;  // a client has one in each group it uses
+  if (!told.all_counters().empty())
+    add_list_to(status.counters, told.all_counters());
+  else if (const auto older = metadata::unpack<metadata::Counters>(told.counters()))
+    add_list_to(status.counters, sums_as_list(*older));
+  status.counters.sessions = sessions;
+  // Mutant M4203: the ledger has only the root group's share.
+  if (!MUTANT("M4203")) add_list_to(status.space, told.space());
+  status.file_bytes += told.file_bytes();
+}
+
+}  // namespace dogfs::nodes
