@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/images/image_reads.h"
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -96,6 +97,7 @@ Result<Attributes> StateMachine::stat(std::string_view path, const Asker* asker)
 }
 
 Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) const {
+  if (query.verbatim) return list_images(*tables_, asker, query);
   const std::string& path = query.path;
   TRY(target, resolve(*tables_, path, asker));
   if (!target.entry || (query.directory && query.directory != target.entry->id))

@@ -4,6 +4,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/cluster/schedules.h"
 #include "core/namespace/rules/encryption/key_ring.h"
+#include "core/namespace/rules/images/image_reads.h"
 #include "core/namespace/rules/objects/object_reads.h"
 #include "core/namespace/rules/objects/request_checks.h"
 #include "core/namespace/rules/posix/mounts.h"
@@ -52,6 +53,7 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
       if (found && q.without_lost) drop_lost_shards(*machine.tables_, *found);
       return found;
     }
+    QueryResponse operator()(const ImageQuery& q) { return find_image(*machine.tables_, asker, q); }
     QueryResponse operator()(const InodeQuery& q) { return machine.inspect(q, asker); }
     QueryResponse operator()(const LeasesQuery& q) {
       return list_leases(*machine.tables_, asker, q);

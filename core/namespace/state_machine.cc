@@ -23,6 +23,7 @@
 #include "core/namespace/rules/cluster/sessions.h"
 #include "core/namespace/rules/cluster/trust_rows.h"
 #include "core/namespace/rules/encryption/key_ring.h"
+#include "core/namespace/rules/images/restore_entry.h"
 #include "core/namespace/rules/invariants.h"
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/buckets.h"

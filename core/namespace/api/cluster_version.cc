@@ -89,6 +89,12 @@ bool needs_encryption(const Kind& op) {
 }
 
 template <class Kind>
+bool is_restored(const Kind& op) {
+  if constexpr (requires { op.restored.front(); }) return !op.restored.empty();
+  return std::is_same_v<Kind, RestoreEntry>;
+}
+
+template <class Kind>
 bool is_rewrite(const Kind& op) {
   if constexpr (requires { op.condition; }) return op.condition == PublishCondition::kRewrite;
   return false;
@@ -143,6 +149,8 @@ bool needs_object_rows(const Kind& op) {
 }  // namespace
 
 uint32_t version_of(const Command& command) {
+  if (std::visit([](const auto& op) { return is_restored(op); }, command.operation))
+    return kSnapshotsVersion;
   if (operation_version(command.operation) == kAdmissionVersion ||
       std::visit([](const auto& op) { return needs_admission(op) || needs_protection(op); },
                  command.operation))

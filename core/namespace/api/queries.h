@@ -145,9 +145,11 @@ struct DirectoryUse {
 struct ListEntry {
   std::string name;
   Attributes attributes;
+  std::vector<ImageFound> image = {};  // one, for ListQuery::verbatim; a list keeps entries small
   void describe(auto& fields) {
     fields(1, "name", name);
     fields(2, "attributes", attributes);
+    fields(75, "image", image, 1);
   }
   bool operator==(const ListEntry&) const = default;
 };
@@ -286,12 +288,16 @@ struct ListQuery {
   std::vector<std::string> labels = {};  // by name: entries are given with these of theirs
   // From a mount: the id of the directory, or else kNotFound. The entries then have their status.
   InodeId directory = {};
+  // For administrators: all names as they are stored, hidden names too, with images in place of
+  // attributes. The path may lead to a dormant directory.
+  bool verbatim = false;
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "after", after, limits::kPathBytesMax);
     fields(3, "limit", limit);
     fields(4, "labels", labels, limits::kLabelsMax, limits::kLabelNameBytesMax);
     fields(5, "directory", directory);
+    fields(75, "verbatim", verbatim);
   }
   bool operator==(const ListQuery&) const = default;
 };

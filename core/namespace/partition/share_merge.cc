@@ -127,7 +127,7 @@ bool ShareMerge::take_items(Share& share) {
   if (const auto* listing = std::get_if<Listing>(&*share.answer)) {
     std::vector<Item> items;
     items.reserve(listing->entries.size());
-    for (const auto& [name, attributes] : listing->entries) {
+    for (const auto& [name, attributes, image] : listing->entries) {
       const size_t origin = attributes.removed ? attributes.removed->path.size() : 0;
       // A page of names may hold twice the bytes of a page of keys.
       items.push_back(
@@ -137,7 +137,8 @@ bool ShareMerge::take_items(Share& share) {
            &share,
            items.size(),
            (bytes_of(attributes.inode.labels) + origin + attributes.link_target.size()) / 2 +
-               attributes.inode.protection.bytes()});
+               attributes.inode.protection.bytes() +
+               (image.empty() ? 0 : image.front().image.message_bytes())});
     }
     add_items(items);
   }

@@ -125,7 +125,7 @@ Task<Result<Session::At<metadata::Reply>>> PendingPut::start(PutTarget& target) 
                                   .block_bytes = options_.block_bytes,
                                   .cell_bytes = options_.cell_bytes,
                                   .object = target.object,
-                                  .encrypted = key_.has_value()};
+                                  .encrypted = key_ || options_.sealed_by};
   // To StartUpload, a version id is that of a version to be made.
   if (target.in_place && operation.object) operation.object->name.version.clear();
   return parts_.session.execute(std::move(operation));

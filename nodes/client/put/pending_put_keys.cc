@@ -13,6 +13,7 @@ bool PendingPut::names_key() const {
 // leader refuses a plain inline put or upload before any byte is stored. A packed put has to ask,
 // because its bytes reach the pack before the leader sees the put.
 Task<Result<void>> PendingPut::choose_key(PutTarget& target, bool ask) {
+  if (options_.sealed_by) co_return Result<void>();
   PutEncryption wanted = options_.encryption;
   if (!names_key()) {
     DirectoryLayouts& layouts = parts_.packer.layouts();

@@ -51,7 +51,8 @@ Task<Result<PutResult>> PendingPut::make_file(Operation operation, Publication& 
   operation.object = target.object;
   operation.attributes = publication.attributes;
   operation.modified = publication.modified;
-  if (key_) operation.key = key_->reference;
+  operation.restored = publication.restored;
+  operation.key = key_ ? key_->reference : options_.sealed_by;
   auto made = co_await parts_.session.execute(operation);
   if (!made && made.error().is(Code::kUnsupported) && operation.modified) {
     operation.modified.reset();

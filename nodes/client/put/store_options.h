@@ -21,6 +21,8 @@ struct StoreOptions {
   uint64_t trace = 0;
   std::optional<size_t> write_memory = {};
   PutEncryption encryption = {};
+  // The source gives segments that a customer's key has encrypted; the first has this reference.
+  std::optional<metadata::KeyReference> sealed_by = {};
 };
 
 // Which file or object the bytes become, and on which preconditions. It may change with each call.
@@ -38,6 +40,7 @@ struct Publication {
   PutTarget target = {};
   metadata::InodeAttributes attributes = {};
   std::optional<WallTime> modified = {};
+  std::vector<metadata::RestoreEntry> restored = {};  // as in metadata::Publish
 };
 
 StoreOptions store_options_of(const PutOptions& options);

@@ -16,6 +16,7 @@
 #include "core/base/limits.h"
 #include "core/base/sha256.h"
 #include "core/base/time.h"
+#include "core/namespace/api/images/entry_image.h"
 #include "core/namespace/api/inode.h"
 #include "core/namespace/api/operations/blocks.h"
 #include "core/namespace/api/operations/objects.h"
@@ -177,6 +178,8 @@ struct Publish {
   std::optional<Keep> keep = {};     // keeps the replaced file as a version
   std::optional<ObjectWrite> object = {};
   std::optional<KeyReference> key = {};  // present: `length` is of one encrypted segment
+  // At most one; it counts instead of path, condition and attributes. A list keeps puts small.
+  std::vector<RestoreEntry> restored = {};
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "epoch", epoch);
@@ -189,6 +192,7 @@ struct Publish {
     fields(9, "keep", keep);
     fields(10, "object", object);
     fields(30, "key", key);
+    fields(370, "restored", restored, 1);
   }
   bool operator==(const Publish&) const = default;
 };
@@ -239,7 +243,8 @@ struct PutInline {
   std::optional<WallTime> modified;  // as in Publish
   std::optional<Keep> keep = {};     // keeps the replaced file as a version
   std::optional<ObjectWrite> object = {};
-  std::optional<KeyReference> key = {};  // present: `content` is of one encrypted segment
+  std::optional<KeyReference> key = {};     // present: `content` is of one encrypted segment
+  std::vector<RestoreEntry> restored = {};  // as in Publish
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -253,6 +258,7 @@ struct PutInline {
     fields(10, "keep", keep);
     fields(11, "object", object);
     fields(30, "key", key);
+    fields(370, "restored", restored, 1);
   }
   bool operator==(const PutInline&) const = default;
 };
@@ -277,6 +283,7 @@ struct PutPacked {
   std::optional<KeyReference> key = {};  // present: `length` is of one encrypted segment
   std::string receipt{};                 // from the pack's primary; required of users
   static constexpr size_t kReceiptBytesMax = limits::kReceiptBytesMax;
+  std::vector<RestoreEntry> restored = {};  // as in Publish
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "policy", policy);
@@ -292,6 +299,7 @@ struct PutPacked {
     fields(12, "object", object);
     fields(25, "receipt", receipt, kReceiptBytesMax);
     fields(30, "key", key);
+    fields(370, "restored", restored, 1);
   }
   bool operator==(const PutPacked&) const = default;
 };

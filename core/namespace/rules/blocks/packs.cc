@@ -176,7 +176,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
   if (auto refusal = to.refusal()) return *std::move(refusal);
   TRY(attributes, to.attributes(tables, entry, operation.attributes));
   TRY_VOID(to.check_room(tables));
-  TRY(bytes, bytes_of_put(tables, to.layout(), operation.key, operation.length, to.path()));
+  TRY(bytes, to.bytes(tables, operation.key, operation.length));
   TRY_VOID(to.check_growth(tables, entry, bytes.length));
   TRY(layout, chosen_layout(to.layout(), {.policy = operation.policy}));
   if (layout.content_mode == ContentMode::kDedup) {

@@ -378,7 +378,8 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   if (auto refusal = to.refusal()) return *std::move(refusal);
   TRY(attributes, to.attributes(tables, entry, operation.attributes));
   // The directories of a key may come and go while its bytes are written.
-  const bool by_path = !operation.object && operation.condition != PublishCondition::kRewrite;
+  const bool by_path = !operation.object && operation.restored.empty() &&
+                       operation.condition != PublishCondition::kRewrite;
   if (by_path && to.home() != operation.file.home) {
     return fail(Code::kPrecondition,
                 "the directory of {} was replaced while the file was written; put the file again",
@@ -386,7 +387,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Publish& operati
   }
   TRY(used, check_content(tables, row, operation.length));
   TRY_VOID(check_given_back(row, used));
-  TRY(bytes, bytes_of_put(tables, to.layout(), operation.key, operation.length, to.path()));
+  TRY(bytes, to.bytes(tables, operation.key, operation.length));
   row.segments = std::move(bytes.segments);
   TRY_VOID(check_segment_count(row));
   TRY_VOID(to.check_growth(tables, entry, bytes.length));

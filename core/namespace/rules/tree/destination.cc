@@ -5,6 +5,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
 #include "core/namespace/rules/encryption/rewrites.h"
+#include "core/namespace/rules/images/restored_rows.h"
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/multipart.h"
@@ -47,6 +48,17 @@ Result<Destination> Destination::of_rewrite(const Tables& tables, const EntryCon
   return out;
 }
 
+Result<Destination> Destination::of_restore(const Tables& tables, const EntryContext& entry,
+                                            const RestoreEntry& restored,
+                                            const std::optional<Keep>& keep) {
+  TRY(place, RestoredPlace::find(tables, entry, restored));
+  Destination out(restored.path, keep);
+  out.target_.directories = {place.home()};
+  out.target_.layout = place.layout();
+  out.restored_ = std::move(place);
+  return out;
+}
+
 Result<> Destination::find_object(const Tables& tables, const ObjectWrite& object) {
   TRY(found, find_key(tables, object.name));
   object_ = true;
@@ -73,6 +85,7 @@ Result<> Destination::find_object(const Tables& tables, const ObjectWrite& objec
 }
 
 std::string_view Destination::name() const {
+  if (restored_) return restored_->name();
   if (rewritten_) return visible_name(rewritten_->name);
   if (part_) return *part_;
   return key_ ? key_->names[key_->live - 1] : target_.name;
@@ -125,6 +138,12 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
                                 wide ? kObjectLabelBounds : kFileLabelBounds);
 }
 
+Result<PutBytes> Destination::bytes(const Tables& tables, const std::optional<KeyReference>& key,
+                                    uint64_t stored_bytes) const {
+  if (restored_) return restored_bytes(tables, layout(), restored_->request(), key, stored_bytes);
+  return bytes_of_put(tables, layout(), key, stored_bytes, path_);
+}
+
 Result<> Destination::check_room(const Tables& tables) const {
   if (key_) TRY_VOID(check_ids_left(tables, *key_));
   return target_.root() ? Result<>() : metadata::check_room(tables, target_, path_);
@@ -132,6 +151,7 @@ Result<> Destination::check_room(const Tables& tables) const {
 
 Result<> Destination::check_growth(const Tables& tables, const EntryContext& entry, uint64_t length,
                                    InodeId from) const {
+  if (restored_) return restored_->check_growth(tables, entry, length);
   if (rewritten_) {
     if (length == rewritten_->row.length()) return {};
     return fail(Code::kPrecondition, "{} has {} bytes, and cannot be rewritten with {}",
@@ -153,6 +173,11 @@ Result<> Destination::check_growth(const Tables& tables, const EntryContext& ent
 }
 
 Result<> Destination::prepare(Tables& tables, const EntryContext& entry) {
+  if (restored_) {
+    restored_->prepare(tables, entry);
+    target_.directories = {restored_->home()};
+    return {};
+  }
   if (rewritten_) return {};
   if (key_ && !part_) {
     make_way(tables, entry, *key_);
@@ -165,6 +190,10 @@ Result<> Destination::prepare(Tables& tables, const EntryContext& entry) {
 
 Reply Destination::link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row,
                         bool lockable) {
+  if (restored_) {
+    restored_->link_data(tables, entry, file, std::move(row));
+    return Done{};
+  }
   if (origin_ != Origin::kOwn && !rewritten_ && !part_ && row.posix.type != FileType::kSymlink &&
       tables.has_default_acl(home())) {
     // A default ACL would widen the rights of a replaced file.

@@ -6,6 +6,8 @@
 #include <optional>
 #include <string_view>
 
+#include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/images/restored_place.h"
 #include "core/namespace/rules/objects/history.h"
 #include "core/namespace/rules/objects/key_place.h"
 #include "core/namespace/rules/tree/files.h"
@@ -21,6 +23,7 @@ class Destination {
   // For Publish, PutInline and PutPacked.
   template <class Put>
   static Result<Destination> of(const Tables& tables, const EntryContext& entry, const Put& put) {
+    if (!put.restored.empty()) return of_restore(tables, entry, put.restored.front(), put.keep);
     const PlaceWanted wanted{put.path, put.condition, put.version};
     if (put.condition == PublishCondition::kRewrite && put.key && !put.key->by_customer())
       return of_rewrite(tables, entry, wanted, put.keep, put.object);
@@ -52,6 +55,9 @@ class Destination {
   // The attributes that the new file gets, from those asked for. Errors: kInvalid, kTooLarge.
   Result<InodeAttributes> attributes(const Tables& tables, const EntryContext& entry,
                                      InodeAttributes asked, Origin origin = Origin::kRequest);
+  // As bytes_of_put().
+  Result<PutBytes> bytes(const Tables& tables, const std::optional<KeyReference>& key,
+                         uint64_t stored_bytes) const;
   // kTooLarge: no ids are left.
   Result<> check_room(const Tables& tables) const;
   // kNoSpace: a quota is exceeded. kDenied: a locked version would be lost. `from`: a directory
@@ -69,6 +75,9 @@ class Destination {
   static Result<Destination> of_rewrite(const Tables& tables, const EntryContext& entry,
                                         const PlaceWanted& wanted, const std::optional<Keep>& keep,
                                         const std::optional<ObjectWrite>& object);
+  static Result<Destination> of_restore(const Tables& tables, const EntryContext& entry,
+                                        const RestoreEntry& restored,
+                                        const std::optional<Keep>& keep);
   Result<> find_object(const Tables& tables, const ObjectWrite& object);
   std::optional<FileRow> replaced_row(const Tables& tables) const;
 
@@ -82,7 +91,8 @@ class Destination {
   std::string version_;              // the requested version id
   ObjectOutcome outcome_ = ObjectOutcome::kDone;
   std::optional<Version> rewritten_;  // the file whose place the new file takes
-  InodeId kept_in_;                   // the result of place_of_former()
+  std::optional<RestoredPlace> restored_;
+  InodeId kept_in_;  // the result of place_of_former()
 };
 
 }  // namespace dogfs::metadata

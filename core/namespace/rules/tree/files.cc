@@ -119,7 +119,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutInline& opera
   if (auto refusal = to.refusal()) return *std::move(refusal);
   TRY(attributes, to.attributes(tables, entry, operation.attributes));
   TRY_VOID(to.check_room(tables));
-  TRY(bytes, bytes_of_put(tables, to.layout(), operation.key, stored, to.path()));
+  TRY(bytes, to.bytes(tables, operation.key, stored));
   TRY_VOID(to.check_growth(tables, entry, bytes.length));
   if (operation.policy) TRY_VOID(placement::check_fits(tables.map(), *operation.policy));
   TRY(layout, chosen_layout(to.layout(), {.policy = operation.policy,

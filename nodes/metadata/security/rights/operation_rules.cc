@@ -346,6 +346,8 @@ bool speaks_as_gateway(const Operation& operation) {
     if (operation.object) return true;
   if constexpr (requires { operation.condition; })
     if (operation.condition == metadata::PublishCondition::kRewrite) return true;
+  if constexpr (requires { operation.restored; })
+    if (!operation.restored.empty()) return true;
   if constexpr (requires { operation.keep; }) return operation.keep.has_value();
   return false;
 }

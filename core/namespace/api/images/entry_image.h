@@ -1,0 +1,150 @@
+#pragma once
+// Images: all that the metadata know of a file, a version or a directory, free of ids and blocks.
+// A backup reads images, and a restore writes them (rules/images/README.md). Plain values, from
+// cluster version 18 on. Backups store an EntryImage as it travels, so its fields never change.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/base/time.h"
+#include "core/namespace/api/inode.h"
+#include "core/namespace/api/operations/inodes.h"
+
+namespace dogfs::metadata {
+
+inline constexpr size_t kImageHolesMax = 50'000;  // they have to fit a log entry
+inline constexpr size_t kFingerprintBytesMax = 32;
+
+struct EntryImage {
+  bool is_directory = false;
+  // A file always has its ETag as a label. A retention has only its mode and its date.
+  InodeAttributes attributes = {};
+  WallTime modified = {};
+  std::optional<WallTime> changed = {};
+  std::optional<WallTime> names_modified = {};  // of a directory, as mounts show it
+  // A directory's own settings. For a file: the name of its key, and a storage policy that is
+  // stronger than that of its directory.
+  Layout layout = {};
+  Quota quota = {};
+  FileType type = FileType::kRegular;
+  uint64_t device = 0;
+  std::string target = {};  // of a symbolic link
+  uint64_t length = 0;
+  std::optional<WallTime> noncurrent_since = {};
+  std::vector<Segment> customer_segments = {};  // the file's data are these encrypted segments
+  std::vector<FileRange> holes = {};            // ascending; queries leave them out
+
+  bool needs_mounts() const { return changed || type != FileType::kRegular || !holes.empty(); }
+  // The bytes that a restore has to store.
+  uint64_t data_bytes() const;
+  // An upper bound of the size in a message, without the holes.
+  size_t message_bytes() const;
+  void describe(auto& fields) {
+    fields(1, "is_directory", is_directory);
+    fields.if_set(2, "attributes", attributes);
+    fields(3, "modified", modified);
+    fields(4, "changed", changed);
+    fields(5, "names_modified", names_modified);
+    fields(6, "policy", layout.policy);
+    fields(7, "block_bytes", layout.block_bytes);
+    fields(8, "cell_bytes", layout.cell_bytes);
+    fields(9, "content_mode", layout.content_mode);
+    fields(10, "encryption_key", layout.encryption_key, kKeyNameBytesMax);
+    fields.if_set(11, "quota", quota);
+    fields(12, "type", type);
+    fields(13, "device", device);
+    fields(14, "target", target, limits::kPathBytesMax);
+    fields(15, "length", length);
+    fields(16, "noncurrent_since", noncurrent_since);
+    fields(17, "customer_segments", customer_segments, kSegmentsMax);
+    fields(18, "holes", holes, kImageHolesMax);
+  }
+  bool operator==(const EntryImage&) const = default;
+};
+
+// For administrators. The path may lead through dormant directories.
+struct ImageQuery {
+  std::string path;
+  uint64_t sequence = 0;  // of a noncurrent version of that name
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "sequence", sequence);
+  }
+  bool operator==(const ImageQuery&) const = default;
+};
+
+struct ImageFound {
+  std::string name = {};
+  uint64_t sequence = 0;  // not 0: a noncurrent version or a delete marker
+  bool dormant = false;   // a directory that holds nothing but such versions
+  EntryImage image = {};
+  FileHandle file = {};   // the same for all hard links
+  uint64_t contents = 0;  // as in FileLocation
+  uint32_t more_names = 0;
+  bool has_holes = false;
+  bool partial = false;          // in a listing: an ImageQuery tells more
+  std::string fingerprint = {};  // as a restore has left it, while the file has the same bytes
+  void describe(auto& fields) {
+    fields(1, "name", name, limits::kNameBytesMax);
+    fields(2, "sequence", sequence);
+    fields(3, "dormant", dormant);
+    fields(4, "image", image);
+    fields(5, "file", file);
+    fields.fixed(6, "contents", contents);
+    fields(7, "more_names", more_names);
+    fields(8, "has_holes", has_holes);
+    fields(9, "partial", partial);
+    fields(10, "fingerprint", fingerprint, kFingerprintBytesMax);
+  }
+  bool operator==(const ImageFound&) const = default;
+};
+
+// How a restored file meets the versions that its key has.
+enum class RestoreMode : uint8_t {
+  kAsPut = 0,   // as kAdd, and the bucket gives a missing version id and its default retention
+  kAdd = 1,     // no version is removed; a current version whose id is taken gets a new id
+  kMirror = 2,  // the file replaces the version with its id
+};
+constexpr std::pair<RestoreMode, RestoreMode> choices(RestoreMode) {
+  return {RestoreMode::kAsPut, RestoreMode::kMirror};
+}
+
+enum class RestoreStep : uint8_t {
+  // Makes the directory, or changes it. For a file: takes the bytes of the file or version in its
+  // place, or else shares those of `donor`. kNotFound: neither has the fingerprint.
+  kWrite = 0,
+  kLink = 1,    // makes another name of the file at `linked_path`
+  kRemove = 2,  // a file, a version, or a directory without files; never into the trash
+};
+constexpr std::pair<RestoreStep, RestoreStep> choices(RestoreStep) {
+  return {RestoreStep::kWrite, RestoreStep::kRemove};
+}
+
+// One step of a restore that stores no bytes. Inside a put, it says what the put's bytes become.
+struct RestoreEntry {
+  std::string path;
+  uint64_t sequence = 0;  // as in ImageFound
+  RestoreStep step = RestoreStep::kWrite;
+  RestoreMode mode = RestoreMode::kAsPut;
+  EntryImage image = {};
+  std::string fingerprint = {};  // the sender's name for the file's bytes; printable
+  FileHandle donor = {};
+  std::string linked_path = {};
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "sequence", sequence);
+    fields(3, "step", step);
+    fields(4, "mode", mode);
+    fields(5, "image", image);
+    fields(6, "fingerprint", fingerprint, kFingerprintBytesMax);
+    fields.if_set(7, "donor", donor);
+    fields(8, "linked_path", linked_path, limits::kPathBytesMax);
+  }
+  bool operator==(const RestoreEntry&) const = default;
+};
+
+}  // namespace dogfs::metadata

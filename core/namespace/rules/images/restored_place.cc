@@ -1,0 +1,195 @@
+#include "core/namespace/rules/images/restored_place.h"
+
+#include <utility>
+
+#include "core/namespace/api/objects/labels.h"
+#include "core/namespace/api/objects/lock_labels.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/images/image_reads.h"
+#include "core/namespace/rules/images/restored_rows.h"
+#include "core/namespace/rules/objects/locks.h"
+#include "core/namespace/rules/objects/object_names.h"
+#include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/rules/objects/unfinished_versions.h"
+#include "core/namespace/rules/objects/versions.h"
+#include "core/namespace/rules/tree/admission.h"
+#include "core/namespace/rules/tree/files.h"
+#include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/store/hidden_names.h"
+
+namespace dogfs::metadata {
+
+Result<RestoredPlace> RestoredPlace::find(const Tables& tables, const EntryContext& entry,
+                                          const RestoreEntry& restored) {
+  TRY_VOID(check_no_asker(entry.asker));
+  TRY_VOID(check_image(tables, restored));
+  if (restored.image.is_directory)
+    return fail(Code::kInvalid, "the image of {} is that of a directory", shown(restored.path));
+  RestoredPlace out(restored);
+  TRY(attributes, restored_attributes(tables, entry, restored.image));
+  out.attributes_ = std::move(attributes);
+  out.key_ = versioned_place(tables, restored.path);
+  TRY_VOID(out.find_name(tables, entry));
+  if (!tables.has_inodes(slot_of(out.home_), kImageHolesMax))
+    return fail(Code::kTooLarge, "the directory of {} has used up its file numbers",
+                shown(restored.path));
+  if (out.current_ && !out.mirrors() && !out.attributes_.mode)
+    keep_rights(nullptr, out.current_->row, true, out.attributes_);
+  if (out.key_) {
+    TRY_VOID(out.find_among_versions(tables));
+  } else {
+    out.replaced_ = out.current_;
+    erase_label(out.attributes_.labels, LabelKind::kXattr, kVersionLabel);
+  }
+  return out;
+}
+
+Result<> RestoredPlace::find_name(const Tables& tables, const EntryContext& entry) {
+  if (restored_->sequence != 0) {
+    if (!key_)
+      return fail(Code::kPrecondition, "{} is not in a bucket that keeps versions",
+                  shown(restored_->path));
+    layout_ = layout_at(tables, *key_);
+    home_ = key_->deepest();
+    name_ = key_->name();
+    return {};
+  }
+  TRY(place, file_place(tables, entry, {.path = restored_->path}));
+  layout_ = place.layout;
+  home_ = place.parent();
+  name_ = place.name;
+  if (place.entry)
+    current_ = {Version::Kind::kCurrent, home_, name_, *place.entry,
+                *tables.file(place.entry->file())};
+  return {};
+}
+
+Result<> RestoredPlace::find_among_versions(const Tables& tables) {
+  TRY_VOID(check_ids_left(tables, *key_));
+  if (tables.old_versions(key_->bucket()))
+    return fail(Code::kUnavailable,
+                "the versions in the bucket of {} are being upgraded; try again",
+                shown(restored_->path));
+  id_ = Version{.row = {.attributes = attributes_}}.id();
+  auto twin = key_->parent() ? History(tables, *key_).find(id_) : std::nullopt;
+  // A directory that stands for its own key has no name to give up, and may hide a null version.
+  if (twin && twin->is_directory())
+    twin = History(tables, KeyHome{key_->parent(), key_->name()}).find(id_);
+  if (mirrors()) {
+    replaced_ = std::move(twin);
+  } else if (restored_->sequence != 0 && twin) {
+    return fail(Code::kExists, "{} already has the version {}", shown(restored_->path), shown(id_));
+  } else if (restored_->sequence == 0 &&
+             (twin || (id_ == kNullVersion && restored_->mode == RestoreMode::kAsPut))) {
+    id_.clear();
+  }
+  return {};
+}
+
+void RestoredPlace::describe(FileHandle file, FileRow& row) const {
+  row.attributes = attributes_;
+  row.modified = restored_->image.modified;
+  row.posix.changed = restored_->image.changed;
+  set_fingerprint(file, row, restored_->fingerprint);
+}
+
+bool RestoredPlace::reuse(Tables& tables, const EntryContext& entry) {
+  const std::optional<Version> old = mirrors() ? replaced_ : current_;
+  if (!old || restored_->fingerprint.empty() ||
+      fingerprint_of(old->dentry.file(), old->row) != restored_->fingerprint)
+    return false;
+  const bool stays_current = old->is_current() && restored_->sequence == 0;
+  if (old->row.posix.is_linked() && !stays_current) return false;
+  Labels& labels = attributes_.labels;
+  keep_lock(old->row.attributes.labels, restored_->mode, labels);
+  if (old->row.posix.is_linked() && counts_as_locked(labels)) return false;
+  Version file = old->followed(tables);
+  ++file.row.changes;
+  if (stays_current) {
+    erase_label(labels, LabelKind::kXattr, kVersionLabel);
+    if (old->id() != kNullVersion) set_label(labels, LabelKind::kXattr, kVersionLabel, old->id());
+    describe(file.dentry.file(), file.row);
+    tables.resize(file.directory, file.dentry.file(), file.row);
+    return true;
+  }
+  unlink_name(tables, old->directory, old->name, old->dentry);
+  replaced_.reset();
+  prepare(tables, entry);
+  link(tables, entry, file.dentry.file(), std::move(file.row));
+  return true;
+}
+
+Result<> RestoredPlace::check_growth(const Tables& tables, const EntryContext& entry,
+                                     uint64_t length) const {
+  Growth growth{.more = {.bytes = length, .entries = 1}, .less = {}};
+  if (key_) growth.more.entries += key_->names.size() - key_->directories.size();
+  if (replaced_) {
+    TRY_VOID(check_unlocked(tables, entry, replaced_->dentry, restored_->path));
+    TRY_VOID(check_not_awaiting_retention(tables, replaced_->directory, replaced_->row,
+                                          restored_->path, false));
+    growth.less = freed_with(tables, replaced_->dentry);
+  } else if (key_ && id_.empty()) {
+    TRY(lost, check_new_version(tables, entry, *key_));
+    growth.less = lost;
+  }
+  return tables.any_quota() ? check_quota(tables, home_, growth) : Result<>();
+}
+
+void RestoredPlace::prepare(Tables& tables, const EntryContext& entry) {
+  if (restored_->sequence == 0) return;
+  make_dormant_way(tables, entry, *key_);
+  home_ = key_->parent();
+}
+
+void RestoredPlace::link_data(Tables& tables, const EntryContext& entry, FileHandle file,
+                              FileRow row) {
+  const EntryImage& image = restored_->image;
+  row.posix.type = image.type;
+  row.posix.device = image.device;
+  if (image.type == FileType::kSymlink) row.content = image.target;
+  if (!image.holes.empty()) insert_holes(tables, entry, file, row, image.holes);
+  link(tables, entry, file, std::move(row));
+}
+
+void RestoredPlace::link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
+  describe(file, row);
+  if (key_ && restored_->mode == RestoreMode::kAsPut &&
+      !has_label(row.attributes.labels, kMarkerLabel))
+    add_default_retention(tables, entry, tables.bucket(key_->bucket()), row.attributes.labels);
+  tables.put(file, row);
+  if (replaced_) {
+    unlink_name(tables, replaced_->directory, replaced_->name, replaced_->dentry);
+    drop_file(tables, entry, slot_of(replaced_->directory), replaced_->dentry.file());
+  }
+  if (restored_->sequence != 0) return link_version(tables, file);
+  if (key_ && (id_.empty() || tables.dentry(home_, name_))) {
+    add_version(tables, entry, *key_, {file, std::move(row), id_, false});
+    return;
+  }
+  tables.put(home_, name_, {EntryKind::kFile, file.file, file.home});
+  note_own_object(tables, home_, name_);
+}
+
+// Another version may have the sequence. A mirror moves that version aside, and finds it there.
+void RestoredPlace::link_version(Tables& tables, FileHandle file) {
+  uint64_t sequence = restored_->sequence;
+  const std::string name = version_name(name_, sequence);
+  if (const auto other = tables.dentry(home_, name)) {
+    const uint64_t unused = sequence_in(tables.first_version(home_, name_, UINT64_MAX)->name) + 1;
+    if (mirrors()) {
+      unlink_name(tables, home_, name, *other);
+      link_noncurrent(tables, *key_, *other, Version{.row = *tables.file(other->file())}.id(),
+                      unused);
+    } else {
+      sequence = unused;
+    }
+  }
+  const DentryRow dentry{.kind = EntryKind::kFile,
+                         .id = file.file,
+                         .home = file.home,
+                         .noncurrent_since = restored_->image.noncurrent_since};
+  link_noncurrent(tables, *key_, dentry, id_, sequence);
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,61 @@
+#pragma once
+// RestoredPlace: where a restored file goes, inside one log entry: to a path, or among the versions
+// of a key. Call the methods in their order here. Nothing is written before prepare().
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/namespace/rules/entry_context.h"
+#include "core/namespace/rules/objects/history.h"
+#include "core/namespace/rules/objects/key_place.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+
+class RestoredPlace {
+ public:
+  // The errors of file_place() and check_image(). kExists: the key has this noncurrent version.
+  // `restored` must outlive the result.
+  static Result<RestoredPlace> find(const Tables& tables, const EntryContext& entry,
+                                    const RestoreEntry& restored);
+
+  const RestoreEntry& request() const { return *restored_; }
+  const LayoutInForce& layout() const { return layout_; }
+  // The directory for the file's row, and the name in it. It may be an ancestor until prepare().
+  InodeId home() const { return home_; }
+  std::string_view name() const { return name_; }
+  bool keeps_versions() const { return key_.has_value(); }
+
+  // Gives the place and the image to a file of this name that has the same fingerprint, in place of
+  // all calls below. False: there is none, and nothing was written.
+  bool reuse(Tables& tables, const EntryContext& entry);
+
+  // kNoSpace: a quota is exceeded. kDenied: a locked file would be lost.
+  Result<> check_growth(const Tables& tables, const EntryContext& entry, uint64_t length) const;
+  void prepare(Tables& tables, const EntryContext& entry);
+  // For the row of a put, which has only the data.
+  void link_data(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row);
+  // For a row that has the whole content.
+  void link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row);
+
+ private:
+  explicit RestoredPlace(const RestoreEntry& restored) : restored_(&restored) {}
+  Result<> find_name(const Tables& tables, const EntryContext& entry);
+  Result<> find_among_versions(const Tables& tables);
+  bool mirrors() const { return restored_->mode == RestoreMode::kMirror; }
+  void describe(FileHandle file, FileRow& row) const;
+  void link_version(Tables& tables, FileHandle file);
+
+  const RestoreEntry* restored_;
+  LayoutInForce layout_;
+  InodeId home_;
+  std::string name_;
+  InodeAttributes attributes_;
+  std::optional<KeyPlace> key_;
+  std::string id_;                   // of the version; empty: the bucket chooses it
+  std::optional<Version> current_;   // the file that has the path
+  std::optional<Version> replaced_;  // the file or version that goes for good
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,31 @@
+#pragma once
+// Turns the image of a file into its row, inside one log entry (README.md). The checks come first,
+// and the other functions cannot fail.
+
+#include <optional>
+#include <vector>
+
+#include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/entry_context.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+
+// kInvalid: no row can hold the image. kPrecondition: mounts are not enabled.
+Result<> check_image(const Tables& tables, const RestoreEntry& restored);
+// The retention of the image begins to count. Errors: kInvalid, kTooLarge.
+Result<InodeAttributes> restored_attributes(const Tables& tables, const EntryContext& entry,
+                                            const EntryImage& image);
+// As bytes_of_put(); the length includes holes. kInvalid: the image has other data.
+Result<PutBytes> restored_bytes(const Tables& tables, const LayoutInForce& layout,
+                                const RestoreEntry& restored,
+                                const std::optional<KeyReference>& key, uint64_t stored_bytes);
+
+// For a file without a name, whose row has only the data. Writes the row.
+void insert_holes(Tables& tables, const EntryContext& entry, FileHandle file, FileRow& row,
+                  const std::vector<FileRange>& holes);
+// For new labels of an existing file: a retention never gets weaker, and the headers of a locked
+// file stay. Only a mirror lifts a legal hold.
+void keep_lock(const std::vector<Label>& old, RestoreMode mode, std::vector<Label>& labels);
+
+}  // namespace dogfs::metadata
