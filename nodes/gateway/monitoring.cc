@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/env/deadline.h"
+#include "core/namespace/api/stand_ins.h"
 #include "core/rpc/telemetry_calls.h"
 #include "core/s3/checksums/digest.h"
 #include "nodes/gateway/objects/errors.h"
@@ -112,7 +113,7 @@ Task<Result<ClusterStatus>> Monitoring::status() {
 Task<Result<void>> Monitoring::check_writable() {
   CO_TRY(now, co_await status());
   if (now.map.count(placement::NodeKind::kChunk, placement::NodeState::kLive) >=
-      now.settings.policy.min_shards())
+      metadata::servers_for_put(now.map, now.settings))
     co_return Result<void>();
   co_return fail(Code::kUnavailable,
                  "too few chunk servers are live to store files; see: dogfs status");

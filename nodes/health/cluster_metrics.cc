@@ -64,6 +64,8 @@ void describe_cluster(const GroupView& group, const ClusterStatus& status, Metri
   metrics.add("dogfs_files", "Files.", status.counters.files);
   metrics.add("dogfs_directories", "Directories.", status.counters.directories);
   metrics.add("dogfs_blocks", "Blocks in use.", status.counters.blocks);
+  metrics.add("dogfs_stand_in_blocks", "Blocks of stand-in replicas that wait for conversion.",
+              status.counters.stand_in_blocks);
   metrics.add("dogfs_file_bytes", "The length of all files.", status.file_bytes);
   metrics.add("dogfs_garbage_bytes", "Shards that wait to be deleted.",
               status.counters.garbage_bytes);

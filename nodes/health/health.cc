@@ -9,6 +9,7 @@
 #include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/namespace/api/stand_ins.h"
 #include "core/placement/failure_domains.h"
 #include "core/placement/room.h"
 #include "nodes/client/client.h"
@@ -282,6 +283,9 @@ void judge_puts(const ClusterStatus& status, Findings& out) {
   const uint32_t with_room = placement::servers_with_room(map);
   const std::string needs =
       fmt::format("{} needs {}", policy.text(), counted(policy.width(), "chunk server"));
+  const uint32_t needed = live < policy.min_shards()
+                              ? metadata::servers_for_put(map, status.settings)
+                              : policy.min_shards();
   if (staying < policy.width()) {
     const bool refused = registered < policy.width() || staying < policy.min_shards();
     out.push_back(
@@ -290,14 +294,13 @@ void judge_puts(const ClusterStatus& status, Findings& out) {
                      refused ? "puts fail" : "new files lack shards", needs, staying,
                      staying < registered ? " that are not drained" : ""),
          "start more chunk servers, or choose a narrower storage policy: dogfs admin policy"});
-  } else if (live < policy.min_shards()) {
+  } else if (live < needed) {
     out.push_back({"PUTS_FAIL", true,
                    fmt::format("puts fail: {} needs {} that answer, and there {} {}", policy.text(),
-                               counted(policy.min_shards(), "chunk server"),
-                               agreeing(live, "is", "are"), live),
+                               counted(needed, "chunk server"), agreeing(live, "is", "are"), live),
                    "start the unresponsive chunk servers"});
   } else if (with_room < std::min(live, policy.width())) {
-    const bool refused = with_room < policy.min_shards();
+    const bool refused = with_room < needed;
     out.push_back(
         {"NO_ROOM_FOR_PUTS", refused,
          fmt::format("{}: {} with room, and there {} {}",
@@ -305,6 +308,25 @@ void judge_puts(const ClusterStatus& status, Findings& out) {
                      agreeing(with_room, "is", "are"), with_room),
          "remove files, or add disks or chunk servers; dogfs admin disks shows which are full"});
   }
+}
+
+void judge_stand_ins(const ClusterStatus& status, Findings& out) {
+  const placement::Policy& policy = status.settings.policy;
+  const uint32_t live = status.map.count(NodeKind::kChunk, NodeState::kLive);
+  const uint64_t stored = status.counters.stand_in_blocks;
+  const bool now =
+      live < policy.min_shards() && live >= metadata::servers_for_put(status.map, status.settings);
+  if (!now && stored == 0) return;
+  std::string text = fmt::format("{} of stand-in replicas {} for conversion", blocks(stored),
+                                 agreeing(stored, "waits", "wait"));
+  if (now)
+    text = fmt::format("new data is stored as {}, because {} needs {} that answer{}",
+                       placement::stand_in_policy(policy).text(), policy.text(),
+                       counted(policy.min_shards(), "chunk server"), stored > 0 ? "; " + text : "");
+  out.push_back({"STAND_INS", false, text,
+                 live < status.map.registered(NodeKind::kChunk)
+                     ? "start the unresponsive chunk servers; the replicas are then converted"
+                     : "no action is needed while the disks have room for the conversion"});
 }
 
 // Of new blocks by the servers that would take them, and of stored blocks by where they lie.
@@ -406,6 +428,7 @@ Findings findings(const GroupView& group, const ClusterStatus& status) {
   judge_blocks(group, status, out);
   judge_zones(group, status, out);
   judge_puts(status, out);
+  judge_stand_ins(status, out);
   Findings errors_first;
   for (const bool error : {true, false})
     for (const Finding& finding : out)

@@ -4,6 +4,7 @@
 
 #include "core/base/words.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/namespace/api/stand_ins.h"
 #include "core/proto/metadata.pb.h"
 #include "core/repair/rows.h"
 #include "nodes/metadata/leader/liveness.h"
@@ -231,7 +232,12 @@ rpc::Reply ServerService::answer(const Outlook& outlook) const {
   reply.set_unreadable(effect.unreadable());
   reply.set_at_risk(effect.at_risk());
   reply.set_without_place(effect.without_place());
-  reply.set_writable(effect.with_room() >= state.settings_in_force().policy.min_shards());
+  // Stand-ins replace servers that are down, not servers that are full.
+  const metadata::ClusterSettings settings = state.settings_in_force();
+  const uint32_t usual = settings.policy.min_shards();
+  reply.set_writable(
+      effect.with_room() >=
+      (effect.live() < usual ? metadata::servers_for_put(state.cluster_map(), settings) : usual));
   return leader_reply(group_.host().applied(), reply.SerializeAsString());
 }
 

@@ -88,8 +88,10 @@ class Chart(unittest.TestCase):
         self.assertRegex(self.dogfs("admin", "security").decode(), r"require\n.*\n.* 9 of 9 ")
         self.dogfs("put", "-", "/dog", input=BYTES)
         gateway = self.pods[GATEWAYS[0]].container
+        self.dogfs("admin", "stand-ins", "off")
         zone = gateway.execute("dogfs", "admin", "ok-to-stop", "zone:node-b")
         self.assertIn(b"all could be read", zone.stderr)
+        self.dogfs("admin", "stand-ins", "on")
         self.assertIn(b"AWS_SECRET", self.dogfs("admin", "user", "add", "alice"))
         self.dogfs("admin", "key", "create", "payroll")
         keys, recovery = self.secrets()

@@ -182,6 +182,7 @@ class Monitoring(unittest.TestCase):
         self.wait_for_probes(live=200, ready=200, cluster=200)
 
     def test_09_too_few_chunk_servers(self) -> None:
+        self.gateway.run("admin", "stand-ins", "off")
         self.control("kill", "chunk-6", "chunk-5")
         self.wait_for_probes(live=200, ready=200, cluster=503)
         self.control("start", "chunk-6", "chunk-5")

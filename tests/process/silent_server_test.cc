@@ -32,6 +32,7 @@ std::vector<json> disks_without(const Cluster& cluster, const std::string& silen
 
 TEST_CASE("a dead chunk server is shown as such, and its space is not counted") {
   const Cluster cluster({"--meta", "1", "--chunk", "3", "--policy", "rs-2-1"});
+  REQUIRE_EQ(cluster.dogfs({"admin", "stand-ins", "off"}).exit_code, 0);
   const json before = cluster.dogfs({"df", "--json"}).lines().at(0);
   cluster.kill("chunk-2");
   const auto disks = disks_without(cluster, "chunk-2");

@@ -79,6 +79,8 @@ TEST_CASE("ok-to-stop goes by the storage policy that is in force") {
   const Cluster cluster({"--meta", "1", "--chunk", "3", "--policy", "rep-1"});
   CHECK_EQ(cluster.dogfs({"admin", "ok-to-stop", "chunk-1"}).exit_code, 0);
   REQUIRE_EQ(cluster.dogfs({"admin", "policy", "/", "--policy", "rs-2-1"}).exit_code, 0);
+  CHECK_EQ(cluster.dogfs({"admin", "ok-to-stop", "chunk-1"}).exit_code, 0);
+  REQUIRE_EQ(cluster.dogfs({"admin", "stand-ins", "off"}).exit_code, 0);
   CHECK_EQ(cluster.dogfs({"admin", "ok-to-stop", "chunk-1"}).exit_code, 4);
 }
 

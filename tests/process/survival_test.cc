@@ -22,7 +22,7 @@ bool says(const Outcome& outcome, const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("with 1 of 6 chunk servers dead all works, with 2 reading, with 3 errors in time") {
+TEST_CASE("with 1 of 6 chunk servers dead all works, with 2 by stand-ins, with 3 errors in time") {
   const Cluster cluster;
   std::map<std::string, std::string> stored;
   const auto put = [&](const std::string& path, uint64_t seed) {
@@ -42,6 +42,10 @@ TEST_CASE("with 1 of 6 chunk servers dead all works, with 2 reading, with 3 erro
   check_all();
 
   cluster.kill("chunk-5");
+  CHECK_EQ(put("/stand-in", 4).exit_code, 0);
+  CHECK(cluster.dogfs({"status"}).out.contains("stand-in replicas"));
+  CHECK_EQ(cluster.dogfs({"admin", "stand-ins", "maybe"}).exit_code, 2);
+  REQUIRE_EQ(cluster.dogfs({"admin", "stand-ins", "off"}).exit_code, 0);
   check_all();
   const Outcome refused = cluster.put("/two-dead", noise(2 * kMiB, 3));
   CAPTURE(refused.err);

@@ -189,11 +189,14 @@ void ShardCensus::check_acknowledged(metadata::FileHandle file) {
       check_packed(extent.block, *block, extent.block_offset + extent.length);
     if (block->is_garbage() || block->unsealed() || block->has_log()) continue;
     const uint32_t held = check_block(extent.block, *block);
-    if (held >= block->policy.min_shards()) continue;
+    // Stand-in replicas owe the margin of the storage policy that was asked for.
+    const placement::Policy asked = block->stands_in_for.value_or(block->policy);
+    const uint32_t needed = block->policy.data_shards() + asked.min_shards() - asked.data_shards();
+    if (held >= needed) continue;
     violations_.add(Oracle::kDurability,
                     "a put was acknowledged with {} durable shards of block {}"
                     ", {} needs {}",
-                    held, extent.block, block->policy.text(), block->policy.min_shards());
+                    held, extent.block, asked.text(), needed);
   }
 }
 

@@ -110,6 +110,7 @@ struct ClusterShape {
   bool pack = false;                            // clients put small files into packs
   uint32_t copy_step_blocks = 0;                // as in nodes::ClientOptions
   bool known_content = false;                   // two directories share blocks, one has digests
+  bool stand_ins = true;                        // as `dogfs admin stand-ins`
   Duration append_idle = 30s;                   // without a record an append block is sealed
   uint64_t compaction_bytes_per_second = 8 << 20;
   Duration compact_after = 600s;  // that files have had little of a block of a pack

@@ -265,6 +265,7 @@ void add_background(Examples<Operation>& out, Distinct& next) {
   out.emplace_back("change_trust", ChangeTrust{3, {{"name", "value"}, {"erased", ""}}});
   out.emplace_back("record_rollback", RecordRollback{Incarnation(3)});
   out.emplace_back("set_inline_bytes", SetInlineBytes{1024});
+  out.emplace_back("set_stand_ins", SetStandIns{true});
   out.emplace_back("begin_import_after_lowering",
                    BeginImport{.inline_bytes = 1024, .former_inline_bytes = 4096});
   out.emplace_back("copy_in_steps", Copy{.steps = {{256, FileHandle{InodeId(3), InodeId(4)}}}});

@@ -133,6 +133,11 @@ TEST_CASE("with one of six servers dead put and get work") {
 
 TEST_CASE("with two of six dead get works and put is refused, naming 5 needed and 4 live") {
   LocalCluster cluster({});
+  const auto refuse_stand_ins = [](Env&, Client& client) -> Task<> {
+    const auto set = co_await client.set_stand_ins(false);
+    CHECK(set.has_value());
+  };
+  REQUIRE(cluster.run(refuse_stand_ins));
   const auto bytes = pattern(2 * kMiB, 2);
   REQUIRE_EQ(code_of(run_put(cluster, "/f", bytes).put), "ok");
   cluster.chunk(1).crash();

@@ -219,6 +219,11 @@ TEST_CASE("a put whose source is slow keeps its lease") {
 
 TEST_CASE("with too many hung disks a put ends, refused") {
   LocalCluster cluster({});
+  const auto refuse_stand_ins = [](Env&, Client& client) -> Task<> {
+    const auto set = co_await client.set_stand_ins(false);
+    CHECK(set.has_value());
+  };
+  REQUIRE(cluster.run(refuse_stand_ins));
   const auto bytes = pattern(3 * kMiB, 1);
   Outcome outcome;
   cluster.start([&](Env&, Client& client) { return put(client, "/f", bytes, outcome); });

@@ -204,6 +204,14 @@ TEST_CASE("status is not healthy while a put would fail, or lack shards") {
     for (const uint32_t node : {1, 2})
       REQUIRE(map.set_state(NodeId(node), placement::NodeState::kSuspect));
     CHECK_EQ(cluster.codes(), "PUTS_FAILSERVER_SILENT");
+    cluster.status.settings.cluster_version = metadata::kAgingVersion;
+    CHECK_EQ(cluster.codes(), "SERVER_SILENTSTAND_INS");
+    cluster.status.settings.refuses_stand_ins = true;
+    CHECK_EQ(cluster.codes(), "PUTS_FAILSERVER_SILENT");
+  }
+  SUBCASE("stand-ins that are not converted") {
+    cluster.status.counters.stand_in_blocks = 1;
+    CHECK_EQ(cluster.codes(), "STAND_INS");
   }
 }
 

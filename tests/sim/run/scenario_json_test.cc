@@ -39,7 +39,7 @@ constexpr std::string_view kWhole = R"({
               "deletion_grace": "1.5s", "rebuild_after": "4s", "connection_timeout": "5s",
               "append_idle": "6s", "compact_after": "7s", "compaction": "1MiB", "pack": true,
               "copy_step_blocks": 2,
-              "uneven_disks": true, "known_content": true, "buggify": true},
+              "uneven_disks": true, "known_content": true, "stand_ins": false, "buggify": true},
   "workload": [{"from": "1s", "until": "30s", "clients": 8, "site": "west",
                 "mix": {"put": 3, "get": 5, "stat": 1, "list": 1, "mkdir": 1, "rename": 1,
                         "remove": 1, "copy": 2, "truncate": 3, "concatenate": 4,

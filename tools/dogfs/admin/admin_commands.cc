@@ -14,6 +14,7 @@
 #include "tools/dogfs/admin/groups_commands.h"
 #include "tools/dogfs/admin/mounts_commands.h"
 #include "tools/dogfs/admin/ok_to_stop.h"
+#include "tools/dogfs/admin/stand_ins_command.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/text/table.h"
 #include "tools/dogfs/files/policy_command.h"
@@ -476,6 +477,7 @@ void add_admin_commands(CLI::App& admin, Output& output) {
   add_policy_command(admin, output);
   add_placement_command(admin, output);
   add_inline_command(admin, output);
+  add_stand_ins_command(admin, output);
 }
 
 }  // namespace dogfs::tool

@@ -168,6 +168,7 @@ json cluster_line(const LocalCluster& cluster, const ClusterView& view) {
   count("packed_bytes", &metadata::Counters::packed_bytes);
   count("block_bytes", &metadata::Counters::block_bytes);
   count("known_blocks", &metadata::Counters::known_blocks);
+  count("stand_in_blocks", &metadata::Counters::stand_in_blocks);
   line["file_bytes"] = view.status ? json(view.status->file_bytes) : json();
   const auto more = view.status ? amplification(*view.status) : std::nullopt;
   line["space_amplification"] = more ? json(*more) : json();

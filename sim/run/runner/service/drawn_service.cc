@@ -11,6 +11,7 @@
 
 #include "core/base/random.h"
 #include "core/placement/policy.h"
+#include "sim/run/runner/service/drawn_outage.h"
 
 namespace dogfs::sim {
 namespace {
@@ -20,6 +21,11 @@ constexpr Duration kServiceSettlesWithin = 12s;
 constexpr Duration kServiceJudgedFor = 10s;
 constexpr uint64_t kServedPercentMin = 50;
 constexpr uint32_t kSpareServers = 3;  // two may limp
+// Three of so many runs have a fixed theme.
+constexpr uint64_t kServiceThemes = 12;
+constexpr uint64_t kOutageTheme = 1;
+constexpr uint64_t kPoorLinkTheme = 4;
+constexpr uint64_t kSlowProcessorTheme = 7;
 
 struct PartialFault {
   uint32_t weight;
@@ -140,15 +146,37 @@ void draw_steady_clients(Random random, Scenario& scenario) {
     scenario.mixed = {.clients = 1, .think = 80ms, .until = scenario.until};
 }
 
+// No spare server takes the late shards.
+void draw_poor_link(Random random, bool lossy, Scenario& scenario) {
+  ClusterShape& shape = scenario.cluster;
+  shape.policy = "rs-4-2";
+  shape.chunk = 6;
+  shape.pack = false;
+  scenario.faults = {
+      {.at = kCalmUntil,
+       .kind = lossy ? FaultKind::kPacketLoss : FaultKind::kBandwidth,
+       .victim = fmt::format("chunk-{}", random.between(1, shape.chunk)),
+       .amount = lossy ? random.between(50'000, 100'000) : random.between(150'000, 200'000)}};
+}
+
 }  // namespace
 
 Scenario draw_service_scenario(uint64_t seed) {
+  const uint64_t theme = seed / 8 % kServiceThemes;
+  if (theme == kOutageTheme) return draw_outage_scenario(seed);
   const Random random = Random(seed).fork("service");
   Scenario scenario;
   scenario.name = fmt::format("seed {}", seed);
   scenario.within_budget = true;
   scenario.cluster = draw_roomy_cluster(random.fork("cluster"));
   draw_partial_faults(random.fork("faults"), scenario);
+  if (theme == kPoorLinkTheme)
+    draw_poor_link(random.fork("link"), seed / 8 / kServiceThemes % 2 == 1, scenario);
+  if (theme == kSlowProcessorTheme)
+    scenario.faults = {{.at = kCalmUntil,
+                        .kind = FaultKind::kSlowProcessor,
+                        .victim = "metadata:leader",
+                        .amount = random.fork("processor").between(150, 250)}};
   ServiceLimit& limit = scenario.expect.service.emplace_back();
   limit.fault_at = scenario.faults.back().at;
   limit.settle = kServiceSettlesWithin;
@@ -161,6 +189,12 @@ Scenario draw_service_scenario(uint64_t seed) {
   for (Fault& fault : scenario.faults) fault.duration = scenario.faults_until - fault.at;
   scenario.until = scenario.faults_until + 2s;
   draw_steady_clients(random.fork("clients"), scenario);
+  if (theme == kPoorLinkTheme) {
+    Workload& load = scenario.workload.front();
+    load.mix = {.put = 1};
+    load.size_min = load.size_max = 64 << 10;
+    scenario.mixed = {};  // some of its storage policies need every server
+  }
   return scenario;
 }
 

@@ -49,6 +49,7 @@ void cluster_members(Fields field, ClusterShape& shape) {
   field("pack", shape.pack);
   field("copy_step_blocks", shape.copy_step_blocks);
   field("known_content", shape.known_content);
+  field("stand_ins", shape.stand_ins);
   field("append_idle", shape.append_idle);
   field.size("compaction", shape.compaction_bytes_per_second);
   field("compact_after", shape.compact_after);

@@ -31,6 +31,14 @@ Task<> make_directory(Checker& checker, std::string path) {
   co_await checker.insist(std::move(make), {});
 }
 
+// An older cluster version has no stand-ins anyway.
+Task<> refuse_stand_ins(Desk desk) {
+  for (;; co_await desk.env.sleep(kRetryPause)) {
+    const auto set = co_await desk.client.set_stand_ins(false);
+    if (set || set.error().is(Code::kUnsupported)) co_return;
+  }
+}
+
 }  // namespace
 
 Load::Load(const RunContext& run) : run_(run), machines_(run.machines), scenario_(run.scenario) {
@@ -90,6 +98,7 @@ Task<> Load::checker_loop(Desk desk) {
   Checker checker(user);
   co_await checker.make_directories();
   if (scenario_.cluster.known_content) co_await set_content_modes(env, desk.client);
+  if (!scenario_.cluster.stand_ins) co_await refuse_stand_ins(desk);
   if (scenario_.appending.clients > 0) co_await make_directory(checker, AppendLoad::kDirectory);
   set_up_ = true;
   while (!verifying_) {

@@ -111,7 +111,19 @@ WorkloadKind slow_servers_workload() {
           .draw = draw_slowness,
           .floors = {{"servers_called_slow", 60},
                      {"slow_servers_released", 50},
-                     {"all_chunk_links_slow", 40}}};
+                     {"all_chunk_links_slow", 40}},
+          .mutants = {{{"M4402",
+                        "a chunk server ignores the reports of late shards",
+                        {Oracle::kService},
+                        "operations.done"},
+                       {"M4403",
+                        "a leader with a slow processor keeps leading",
+                        {Oracle::kService},
+                        "slow_processor"},
+                       {"M4404",
+                        "a leader hands over although all processors are slow alike",
+                        {Oracle::kFalseAlarm},
+                        "slow_leader_handovers"}}}};
 }
 
 }  // namespace dogfs::sim
