@@ -39,9 +39,11 @@ inline constexpr size_t kPositionBytesMax = 1024;  // a key and a byte
 struct ExportQuestion {
   uint64_t id = 0;  // of the export; 0: begin one
   std::string position;
+  std::string snapshot = {};  // the name of a tree snapshot of "/" to create at the same moment
   void describe(auto& fields) {
     fields.fixed(1, "export_id", id);
     fields(2, "position", position, kPositionBytesMax);
+    fields(3, "snapshot", snapshot, metadata::kSnapshotNameBytesMax);
   }
 };
 struct ExportPart {

@@ -23,6 +23,7 @@
 #include "nodes/client/read/append_tail.h"
 #include "nodes/client/read/file_reader.h"
 #include "nodes/client/read/paced_reader.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/client/tree_steps.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
@@ -91,6 +92,7 @@ Task<Result<Changed>> change(Session& session, metadata::Operation operation) {
 
 Task<Result<std::shared_ptr<FilePlaces>>> places_of_get(ReadPath& reads, Session& session,
                                                         std::string path, GetOptions& options) {
+  options.hold = options.hold && session.snapshot() == 0;
   if (options.location)
     co_return std::make_shared<FilePlaces>(reads, session, *std::move(options.location),
                                            UINT64_MAX);
@@ -137,7 +139,9 @@ Client::Client(Env& env, ClientOptions options)
       session_(std::make_unique<Session>(parts_->env, parts_->calls,
                                          parts_->options.operation_limit, parts_->options.asker)),
       packer_(std::make_shared<Packer>(
-          Packer::Parts{parts_->env, parts_->rpc, parts_->calls, parts_->health}, *session_)) {}
+          Packer::Parts{parts_->env, parts_->rpc, parts_->calls, parts_->health}, *session_)) {
+  session_->set_snapshot(parts_->options.snapshot);
+}
 
 Client::Client(const Client& other, RequestSent sent)
     : parts_(other.parts_),
@@ -145,6 +149,14 @@ Client::Client(const Client& other, RequestSent sent)
       packer_(other.packer_) {}
 
 Client::~Client() = default;
+
+std::unique_ptr<Client> Client::at_snapshot(metadata::SnapshotNumber snapshot) const {
+  auto other = std::make_unique<Client>(*this, RequestSent());
+  other->session_->set_snapshot(snapshot);
+  return other;
+}
+
+metadata::SnapshotNumber Client::snapshot() const { return session_->snapshot(); }
 
 Task<> Client::run() {
   return nursery(parts_->env, [this](Nursery& background) { return parts_->run(background); });
@@ -239,7 +251,7 @@ Task<Result<std::unique_ptr<OpenFile>>> Client::open(std::string path, OpenOptio
   for (int attempt = 1;; ++attempt) {
     CO_TRY(places, co_await FilePlaces::open(reads, *session_, query));
     CO_TRY_VOID(encryption::check_customer_key(places->encryption(), options.customer_key));
-    if (!options.hold || places->length() == places->head().size())
+    if (!options.hold || snapshot() != 0 || places->length() == places->head().size())
       co_return std::make_unique<OpenFile>(reads, std::move(places), nullptr, options.customer_key);
     auto hold = std::make_shared<FilePin>(reads.leases(*session_), places->hold_request());
     auto held = co_await hold->take(reads.options.operation_limit);
@@ -428,6 +440,7 @@ Task<Result<Changed>> Client::set_quota(std::string path, metadata::Quota quota)
 }
 
 Task<Result<UseResult>> Client::use(std::string path) {
+  if (snapshot() != 0) co_return co_await use_by_walk(*this, std::move(path));
   CO_TRY(found,
          co_await session_->query_for<metadata::DirectoryUse>(metadata::UseQuery{std::move(path)}));
   co_return UseResult{std::move(found.value), found.position};
@@ -471,9 +484,13 @@ Task<Result<void>> Client::close_appends(metadata::FileHandle file) {
 }
 
 Task<Result<ExportResult>> Client::export_namespace(RowSink& sink) {
+  return export_namespace(sink, "");
+}
+
+Task<Result<ExportResult>> Client::export_namespace(RowSink& sink, std::string snapshot) {
   Parts& p = *parts_;
   ExportResult result;
-  proto::ExportQuestion question;
+  proto::ExportQuestion question{.position = {}, .snapshot = std::move(snapshot)};
   for (bool more = true; more;) {
     auto answer = co_await p.calls.ask(rpc::Method::kMetadataExport,
                                        Buffer::take(proto::encode_export(question)),

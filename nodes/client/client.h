@@ -134,6 +134,12 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
+  // Such a caller that reads files, directories and objects as of a tree snapshot
+  // (snapshots/tree_snapshots.h), by the paths that they had then. All else is missing, except for
+  // the directories above. Changes get kDenied. 0: a caller that reads the present.
+  std::unique_ptr<Client> at_snapshot(metadata::SnapshotNumber snapshot) const;
+  metadata::SnapshotNumber snapshot() const;
+
   // Keeps the connections; ends only by cancellation, and then every call under way fails.
   Task<> run();
 
@@ -275,6 +281,8 @@ class Client {
   // meanwhile is not in it. kUnavailable: the leader changed, or holds too many exports; begin
   // again. An error of the sink ends it.
   Task<Result<ExportResult>> export_namespace(RowSink& sink);
+  // The same, and a tree snapshot of this name keeps the bytes of that moment for a week.
+  Task<Result<ExportResult>> export_namespace(RowSink& sink, std::string snapshot);
   // Takes rows of an export into a new cluster of the same id that holds nothing: begin, rows,
   // finish. Until the last nothing else of clients is done there. kPrecondition: this cluster is no
   // such one; kInvalid, kCorrupt: these are no rows of an export.

@@ -25,6 +25,10 @@ RouteKey key_of_request(const Request& request) {
     return {.slot = slot_of(request.from)};
   } else if constexpr (std::is_same_v<Request, metadata::RenewClaims>) {
     return {.slot = request.claims.empty() ? Slot() : slot_of(request.claims.front().file)};
+  } else if constexpr (std::is_same_v<Request, metadata::CreateTreeSnapshot>) {
+    return {};
+  } else if constexpr (std::is_same_v<Request, metadata::SnapshotChangesQuery>) {
+    return {.slot = Slot(static_cast<uint16_t>(request.position.first_slot))};
   } else if constexpr (std::is_same_v<Request, metadata::RevokeClaim>) {
     return {.slot = slot_of(request.claim.file)};
   } else if constexpr (std::is_same_v<Request, metadata::EvictMount> ||

@@ -101,7 +101,8 @@ Session::Session(const Session& other, RequestSent sent, std::optional<metadata:
       limit_(limit),
       asker_(std::move(asker)),
       shared_(other.shared_),
-      sent_(std::move(sent)) {}
+      sent_(std::move(sent)),
+      snapshot_(other.snapshot_) {}
 
 Task<Result<void>> Session::open(Duration limit) {
   struct Leave {
@@ -159,6 +160,8 @@ void Session::note(LogIndex answered_at) {
 // A request is sent to one group until that group answers. Only then may another be asked, with a
 // new number: the first group remembers its referral, and will never execute the request.
 Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation operation) {
+  if (snapshot_ != 0)
+    co_return fail(Code::kDenied, "a snapshot is read-only; restore its files to change them");
   RoutedRequest way(calls_, limit_);
   for (int expiries = 0;;) {
     CO_TRY(registered, co_await this->registered(way));
@@ -197,7 +200,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
 }
 
 Task<Result<Session::At<metadata::Answer>>> Session::query(metadata::Query query) {
-  metadata::Question question{std::move(query), asker_};
+  metadata::Question question{std::move(query), asker_, {}, snapshot_};
   for (RoutedRequest way(calls_, limit_);;) {
     question.route = way.route(question.query);
     auto answer = co_await way.ask(rpc::Method::kMetadataQuery, proto::encode_query(question));

@@ -74,6 +74,10 @@ class Session {
     co_return fail(Code::kCorrupt, "the metadata server answered another question");
   }
 
+  // From now on this view, and views that are made of it, read a tree snapshot and change nothing.
+  void set_snapshot(metadata::SnapshotNumber snapshot) { snapshot_ = snapshot; }
+  metadata::SnapshotNumber snapshot() const { return snapshot_; }
+
   MetadataCalls& calls() const { return calls_; }
   // Of the answer that came last to this view, a refusal included.
   LogIndex last_position() const { return last_position_; }
@@ -117,6 +121,7 @@ class Session {
   const std::optional<metadata::Asker> asker_;
   const std::shared_ptr<Shared> shared_;
   const RequestSent sent_;  // may be empty
+  metadata::SnapshotNumber snapshot_ = 0;
   LogIndex last_position_;
   uint64_t answers_ = 0;
 };

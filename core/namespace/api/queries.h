@@ -216,6 +216,9 @@ struct Counters {
   uint64_t block_bytes = 0;         // of sealed blocks in use, each counted once
   uint64_t known_blocks = 0;        // of them, those that new files may share by their digests
   uint64_t stand_in_blocks = 0;     // sealed blocks whose replicas await their conversion
+  uint64_t held_bytes = 0;          // of sealed blocks that only tree snapshots keep
+  uint64_t old_rows = 0;            // that tree snapshots keep, in all groups that hold them
+  uint64_t old_row_bytes = 0;
   bool operator==(const Counters&) const = default;
 };
 
@@ -268,6 +271,9 @@ struct ClusterStatus {
     fields(26, "strategy", settings.strategy);
     fields(60, "refuses_stand_ins", settings.refuses_stand_ins);
     fields(61, "stand_in_blocks", counters.stand_in_blocks);
+    fields(65, "held_bytes", counters.held_bytes);
+    fields(66, "old_rows", counters.old_rows);
+    fields(67, "old_row_bytes", counters.old_row_bytes);
     fields.if_set(90, "space", space);
   }
   bool operator==(const ClusterStatus&) const = default;
@@ -381,10 +387,12 @@ struct Question {
   Query query;
   std::optional<Asker> asker;
   std::optional<Route> route = std::nullopt;
+  SnapshotNumber snapshot = 0;  // a query of files or directories is answered as of then
   void describe(auto& fields) {
     fields.one_of("query", query);
     fields(15, "asker", asker);
     fields(100, "route", route);
+    fields(101, "snapshot", snapshot);
   }
   bool operator==(const Question&) const = default;
 };

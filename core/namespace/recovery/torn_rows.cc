@@ -55,6 +55,8 @@ void gather_row(TornRows& out, const key::Parsed& key, std::string_view value, b
     case Tag::kTrust:
       if (owned) out.others.try_emplace(key::of(key), value);
       break;
+    case Tag::kTreeSnapshot:
+    case Tag::kOldRow:
     case Tag::kRingKey:
     case Tag::kReferrer:
     case Tag::kShared:

@@ -84,6 +84,8 @@ void read_row(Contents& out, const key::Parsed& parsed, std::string_view value) 
     case Tag::kCredit:
     case Tag::kDecision: break;
     case Tag::kSlot: out.slots[slot_of(id)] = *decode<SlotRow>(value); break;
+    case Tag::kTreeSnapshot:
+    case Tag::kOldRow:
     case Tag::kRingKey:
     case Tag::kTimes:
     case Tag::kVersionId:

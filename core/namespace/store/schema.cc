@@ -86,7 +86,9 @@ bool valid_tail(Tag tag, std::string_view tail) {
     case Tag::kKnown: return tail.size() == Sha256Digest::kBytes;
     case Tag::kTrust: return tail.size() <= TrustRow::kNameBytesMax;
     case Tag::kSchedule: return tail.size() > 1 && tail.size() <= 1 + kScheduleNameBytesMax;
+    case Tag::kTreeSnapshot:
     case Tag::kRingKey: return tail.size() == kIdBytes;
+    case Tag::kOldRow: return tail.size() > 2 * kIdBytes;  // check_snapshot_row() checks the rest
     case Tag::kNode: return tail.size() == sizeof(NodeId::rep);
     case Tag::kOutbox: return tail.size() == 1 + kIdBytes && tail[0] >= 1 && tail[0] <= 3;
     case Tag::kSession: return tail.size() == kIdBytes || tail.size() == 2 * kIdBytes;

@@ -45,6 +45,8 @@ enum class Tag : char {
   kTrust = 'T',
   kSettings = 'V',
   kDecision = 'W',
+  kTreeSnapshot = 'X',
+  kOldRow = 'Y',
 };
 
 enum class OutboxKind : uint8_t {
@@ -268,6 +270,10 @@ struct BlockRow {
   // Of stand-in replicas (core/placement/stand_in.h): the storage policy to convert them to.
   std::optional<placement::Policy> stands_in_for = std::nullopt;
 
+  // Not 0: the sealed block has no file, and waits until no tree snapshot needs it. The number
+  // differs each time that the block loses its last file.
+  uint64_t held_since = 0;
+
   bool is_garbage() const { return state == BlockState::kGarbage || state == BlockState::kOrdered; }
   bool unsealed() const { return state == BlockState::kAppending || state == BlockState::kSealing; }
   // Its shards are append logs; of a sealed block a durable one holds all its bytes.
@@ -404,5 +410,6 @@ bool peek_packs(std::string_view bytes);
 // Likewise whether a block row has what blocks of appends carry, and whether it is of a pack.
 bool peek_append(std::string_view bytes);
 bool peek_pack_block(std::string_view bytes);
+bool peek_held(std::string_view bytes);
 
 }  // namespace dogfs::metadata

@@ -16,6 +16,8 @@ constexpr uint8_t kCellBit = 32;
 constexpr uint8_t kLostBit = 64;
 constexpr uint8_t kPackBit = 128;
 constexpr uint8_t kBlockStateBits = 7;
+// Instead of BlockState::kSealed: BlockRow::held_since follows.
+constexpr uint8_t kHeldState = 0;
 // Instead of a state, which then follows in a byte of its own, with what is said of the content.
 constexpr uint8_t kContentState = 7;
 constexpr uint8_t kKnownBit = 8;
@@ -178,7 +180,8 @@ std::string encode(const BlockRow& block) {
   CHECK(block.digest ? !block.moved : !(block.known_in || block.disowned));
   const bool content = block.digest || block.moved;
   Encoder out = begin_row();
-  const auto state = static_cast<uint8_t>(block.state);
+  const bool held = block.held_since != 0 && block.state == BlockState::kSealed;
+  const uint8_t state = held ? kHeldState : static_cast<uint8_t>(block.state);
   out.u8(static_cast<uint8_t>((content ? kContentState : state) | (block.shared ? kSharedBit : 0) |
                               (block.append ? kAppendBit : 0) | (block.pack ? kPackBit : 0) |
                               (block.lost_shards() > 0 ? kLostBit : 0) |
@@ -188,6 +191,7 @@ std::string encode(const BlockRow& block) {
                                 (block.disowned ? kDisownedBit : 0) |
                                 (block.moved ? kMovedBit : 0)));
   }
+  if (held) put_number(out, block.held_since);
   out.u16(block.policy.code());
   put_number(out, block.generation.value);
   put_number(out, block.placement_version.value);
@@ -214,7 +218,9 @@ Result<BlockRow> decode(std::string_view bytes) {
   if (content && second > kContentBits) in.refuse();
   row.moved = content && (second & kMovedBit) != 0;
   if (row.moved && (second & (kKnownBit | kDisownedBit)) != 0) in.refuse();
-  const auto state = static_cast<BlockState>(second & kBlockStateBits);
+  if ((second & kBlockStateBits) == kHeldState) row.held_since = in.number();
+  const auto state =
+      row.held_since != 0 ? BlockState::kSealed : static_cast<BlockState>(second & kBlockStateBits);
   if (state < BlockState::kOpen || state > BlockState::kSealing) {
     in.refuse();
   } else {
@@ -242,6 +248,11 @@ Result<BlockRow> decode(std::string_view bytes) {
     row.stands_in_for = in.policy();
   }
   return in.finish(std::move(row), "block");
+}
+
+bool peek_held(std::string_view bytes) {
+  const bool content = (bytes[1] & kBlockStateBits) == kContentState;
+  return (bytes[content ? 2 : 1] & kBlockStateBits) == kHeldState;
 }
 
 bool peek_append(std::string_view bytes) { return (bytes[1] & kAppendBit) != 0; }

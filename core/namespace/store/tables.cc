@@ -356,6 +356,7 @@ void Tables::write(const std::string& key, std::string_view value,
   if (guard_ != nullptr) guard_->write(key, {});
   const auto parsed = must_parse(key);
   if (partitioned()) note_change(key, parsed.tag);
+  if (snapshots_.any()) keep_for_snapshots(key, parsed, value);
   rows_.put(key, value, [&](std::string_view old) {
     if (replaced) replaced(old);
     account(parsed, old, Act::kReplaced);
@@ -367,6 +368,7 @@ void Tables::erase(const std::string& key) {
   if (guard_ != nullptr) guard_->write(key, {});
   const auto parsed = must_parse(key);
   if (partitioned()) note_change(key, parsed.tag);
+  if (snapshots_.any()) keep_for_snapshots(key, parsed, std::nullopt);
   const bool erased =
       rows_.erase(key, [&](std::string_view old) { account(parsed, old, Act::kErased); });
   CHECK(erased, "erasing a row that is not there");

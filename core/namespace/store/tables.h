@@ -28,6 +28,8 @@
 #include "core/namespace/store/groups/row_guard.h"
 #include "core/namespace/store/row_listener.h"
 #include "core/namespace/store/schema.h"
+#include "core/namespace/store/snapshots/old_rows.h"
+#include "core/namespace/store/snapshots/snapshot_index.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/placement.h"
 
@@ -300,6 +302,21 @@ class Tables {
   };
   void record_names(NameChanges* changes) { name_changes_ = changes; }
 
+  // --- Tree snapshots (../snapshots/README.md); in snapshots/tables_snapshots.cc ---
+  // Of this group, also in a view. No guard hears of these calls.
+  const SnapshotIndex& snapshots() const { return local().snapshots_; }
+  void begin_tree_snapshot(const TreeSnapshot& record);
+  // A row of a tree as of a snapshot. Only its owner knows for sure that a row did not exist.
+  OldRow row_at(SnapshotNumber snapshot, const std::string& key) const;
+  OldRow as_old_row(const key::Parsed& key, std::optional<std::string_view> value) const;
+  // Whether the file is older than the newest snapshot, which may be of another directory.
+  bool would_keep(FileHandle file) const;
+  // The directory with the first name of a published file.
+  InodeId directory_of_file(FileHandle file) const;
+  // Null unless these tables are the view of a snapshot.
+  const ShownSnapshot* shown_snapshot() const { return shown_; }
+  void show(const ShownSnapshot* shown) { shown_ = shown; }
+
   // --- Groups (partition/README.md); in groups/group_tables.cc ---
 
   bool partitioned() const { return !group_.slots.all(); }
@@ -440,6 +457,11 @@ class Tables {
   uint64_t count_space_of_name(FileHandle file, const FileRow& row, int sign,
                                std::optional<bool> version);
   SpaceSums scan_space() const;
+  void keep_for_snapshots(const std::string& key, const key::Parsed& parsed,
+                          std::optional<std::string_view> after);
+  void keep_old_place(const key::Parsed& parsed, std::string_view value, bool is_new);
+  void keep_old_row(const std::string& key, std::optional<std::string_view> before, bool goes);
+  void account_for_snapshots(const key::Parsed& parsed, std::string_view value, int sign);
   void note_change(const std::string& key, Tag tag);
   void note_sparse(BlockId block);
   void account_directory_name(const key::Parsed& parsed, std::string_view value, int sign);
@@ -478,6 +500,9 @@ class Tables {
   SettingsRow settings_;
   std::shared_ptr<ImportCheck> import_check_;
   placement::ClusterMap map_;
+  SnapshotIndex snapshots_;
+  const ShownSnapshot* shown_ = nullptr;
+  bool is_restoring_ = false;
   GroupRow group_;
   std::map<InodeId, SharedDirectory> shared_directories_;
   uint64_t shared_files_ = 0;

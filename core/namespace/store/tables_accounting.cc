@@ -25,6 +25,10 @@ void count_row(Counters& counters, const key::Parsed& key, std::string_view valu
     return count(counters.packed_bytes, sign, must_decode<ReferrerRow>(value).bytes);
   }
   if (key.tag == Tag::kKnown) return count(counters.known_blocks, sign);
+  if (key.tag == Tag::kOldRow) {
+    count(counters.old_rows, sign);
+    return count(counters.old_row_bytes, sign, sizeof(key.id) + 1 + key.tail.size() + value.size());
+  }
   if (key.tag != Tag::kBlock) return;
   const auto block = must_decode<BlockRow>(value);
   count(counters.garbage_bytes, sign, block.former_bytes());
@@ -33,6 +37,7 @@ void count_row(Counters& counters, const key::Parsed& key, std::string_view valu
     return count(counters.garbage_bytes, sign, block.placed_bytes());
   }
   count(counters.blocks, sign);
+  if (block.held_since != 0) count(counters.held_bytes, sign, block.length);
   count(counters.placed_bytes, sign, block.placed_bytes());
   if (block.pack) count(counters.pack_bytes, sign, block.length);
   if (block.state == BlockState::kSealed) count(counters.block_bytes, sign, block.length);

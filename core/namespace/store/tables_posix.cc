@@ -19,6 +19,11 @@ void Tables::put(InodeId directory, const TimesRow& row) {
 }
 
 std::optional<std::string_view> Tables::name_of_directory(InodeId directory) const {
+  if (shown_ != nullptr) {
+    const auto shown = shown_->directory_names.find(directory);
+    if (shown == shown_->directory_names.end()) return std::nullopt;
+    return shown->second;
+  }
   const auto& names = local().directory_names_;
   const auto found = names.find(directory);
   if (found == names.end()) return std::nullopt;

@@ -2,6 +2,7 @@
 
 #include "core/namespace/store/response_coding.h"
 #include "core/namespace/store/schedule_rows.h"
+#include "core/namespace/store/snapshots/old_rows.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -40,6 +41,8 @@ Result<> check_value(const key::Parsed& key, std::string_view bytes) {
     case Tag::kSession: return check_session_row(key.tail, bytes);
     case Tag::kTrust: return {};
     case Tag::kSchedule: return verdict(decode_schedule(key.tail, bytes));
+    case Tag::kTreeSnapshot:
+    case Tag::kOldRow: return check_snapshot_row(key, bytes);
     case Tag::kShared:
     case Tag::kLock:
     case Tag::kGroup:
@@ -66,7 +69,9 @@ Result<> Tables::check(std::string_view key, std::string_view value) {
 Result<> Tables::restore(std::string_view key, std::string_view value) {
   TRY_VOID(check(key, value));
   if (key::tag_of(key) == Tag::kNode) map_.restore(*placement::decode_node(value));
+  is_restoring_ = true;
   write(std::string(key), value);
+  is_restoring_ = false;
   return {};
 }
 

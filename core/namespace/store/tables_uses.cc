@@ -40,6 +40,7 @@ Use Tables::use(InodeId directory) const {
 }
 
 Tables::Holding Tables::holding(InodeId directory) const {
+  if (shown_ != nullptr) return {true, true};  // a snapshot has no sums
   if (guard_ != nullptr) guard_->read_holding(directory);
   return holding_of(own_use(directory));
 }

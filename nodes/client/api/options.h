@@ -45,6 +45,8 @@ struct ClientOptions {
   // Every copy shares at most so many blocks by one log entry, which needs cluster version 14.
   // 0: only a copy that is too large for one entry takes steps.
   uint32_t copy_step_blocks = 0;
+  // Not 0: as Client::at_snapshot().
+  uint64_t snapshot = 0;
 };
 
 // `position` in results: the log index at which the answer holds. Of two operations the one with

@@ -188,6 +188,8 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     case Tag::kReferrer:
     case Tag::kKnown:
     case Tag::kSchedule:
+    case Tag::kTreeSnapshot:
+    case Tag::kOldRow:
     case Tag::kRingKey:
     case Tag::kVersionId:
     case Tag::kOutbox: return true;

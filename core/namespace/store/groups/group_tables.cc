@@ -204,7 +204,8 @@ std::optional<Tables::Entry> Tables::first_own_entry(InodeId directory,
 // Sessions, locks and the rows that each group has for itself are in no answer and in no export.
 void Tables::note_change(const std::string& key, Tag tag) {
   if (tag != Tag::kSession && tag != Tag::kLock && tag != Tag::kDecision && tag != Tag::kGroup &&
-      tag != Tag::kSettings && tag != Tag::kNode && tag != Tag::kSlot && tag != Tag::kCredit)
+      tag != Tag::kSettings && tag != Tag::kNode && tag != Tag::kSlot && tag != Tag::kCredit &&
+      tag != Tag::kOldRow)
     journal_.note(key);
 }
 

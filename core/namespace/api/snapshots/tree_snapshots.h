@@ -1,0 +1,276 @@
+#pragma once
+// Tree snapshots: a directory and all below it as they were at one moment. They have nothing to do
+// with the snapshots of Raft (state_machine.h). These are their operations, queries and answers;
+// an ordinary query reads a tree snapshot by Question::snapshot. Plain values.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/ids.h"
+#include "core/base/limits.h"
+#include "core/base/time.h"
+#include "core/namespace/api/inode.h"
+
+namespace dogfs::metadata {
+
+// A later tree snapshot has a higher number, and no number is used twice. 0: the present.
+using SnapshotNumber = uint64_t;
+
+inline constexpr size_t kTreeSnapshotsMax = 4096;
+inline constexpr size_t kSnapshotNameBytesMax = 63;
+inline constexpr size_t kHeldBlocksPerEntry = 1000;
+inline constexpr size_t kChangedFilesPerQuery = 32768;
+
+// kInvalid unless it has only letters, digits, '.', '_' and '-', and begins with a letter or digit.
+Result<> check_snapshot_name(std::string_view name);
+// Whether `path` is the directory `top`, or lies below it.
+bool is_at_or_below(std::string_view path, std::string_view top);
+
+enum class SnapshotOrigin : uint8_t { kManual, kSchedule, kRestore, kBackup, kExport };
+constexpr std::pair<SnapshotOrigin, SnapshotOrigin> choices(SnapshotOrigin) {
+  return {SnapshotOrigin::kManual, SnapshotOrigin::kExport};
+}
+
+struct TreeSnapshot {
+  SnapshotNumber number = 0;
+  std::string name = {};   // unique among the snapshots of `path`
+  std::string path = {};   // of the directory at that moment
+  InodeId directory = {};  // 0: the snapshot is not complete, and no client hears of it
+  WallTime created = {};
+  uint64_t clock = 0;  // the root group's trash clock at that moment
+  std::optional<WallTime> keep_until = {};
+  SnapshotOrigin origin = SnapshotOrigin::kManual;
+  uint32_t unsealed_files = 0;  // their open append blocks could not be sealed, and are left out
+  void describe(auto& fields) {
+    fields(1, "number", number);
+    fields(2, "name", name, kSnapshotNameBytesMax);
+    fields(3, "path", path, limits::kPathBytesMax);
+    fields(4, "directory", directory);
+    fields(5, "created", created);
+    fields(6, "clock", clock);
+    fields(7, "keep_until", keep_until);
+    fields(8, "origin", origin);
+    fields(9, "unsealed_files", unsealed_files);
+  }
+  bool operator==(const TreeSnapshot&) const = default;
+};
+
+// --- Operations ---
+
+// The outcome of the leader's work before the entry that creates a snapshot.
+struct SnapshotCut {
+  SnapshotNumber number = 0;  // all groups have begun it; 0: the entry itself is the moment
+  InodeId directory = {};
+  uint32_t unsealed_files = 0;
+  void describe(auto& fields) {
+    fields(1, "number", number);
+    fields(2, "directory", directory);
+    fields(3, "unsealed_files", unsealed_files);
+  }
+  bool operator==(const SnapshotCut&) const = default;
+};
+
+// kNotFound; kPrecondition: the path names a file; kExists: the name is taken; kTooLarge: there are
+// kTreeSnapshotsMax; kUnavailable: a group does not answer.
+struct CreateTreeSnapshot {
+  std::string path;
+  std::string name;
+  std::optional<WallTime> keep_until = {};
+  SnapshotOrigin origin = SnapshotOrigin::kManual;
+  std::optional<SnapshotCut> cut = {};  // only the leader writes it
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "name", name, limits::kPathBytesMax);
+    fields(3, "keep_until", keep_until);
+    fields(4, "origin", origin);
+    fields(5, "cut", cut);
+  }
+  bool operator==(const CreateTreeSnapshot&) const = default;
+};
+
+struct TreeSnapshotCreated {
+  SnapshotNumber number = 0;
+  WallTime created = {};
+  uint32_t unsealed_files = 0;
+  void describe(auto& fields) {
+    fields(1, "number", number);
+    fields(2, "created", created);
+    fields(3, "unsealed_files", unsealed_files);
+  }
+  bool operator==(const TreeSnapshotCreated&) const = default;
+};
+
+// kNotFound; kDenied: TreeSnapshot::keep_until has not come.
+struct DeleteTreeSnapshot {
+  SnapshotNumber number = 0;
+  void describe(auto& fields) { fields(1, "number", number); }
+  bool operator==(const DeleteTreeSnapshot&) const = default;
+};
+
+// A leader's entry on its own group. Each part does no harm when it is applied twice.
+struct StepTreeSnapshots {
+  std::optional<TreeSnapshot> begin = {};         // the group keeps old rows for it from here on
+  std::optional<CreateTreeSnapshot> create = {};  // these two as from a client, in the root group
+  SnapshotNumber remove = 0;
+  std::vector<uint64_t> forget = {};    // snapshots that were deleted, or will never be complete
+  std::vector<std::string> prune = {};  // the keys of old rows that no snapshot needs
+  void describe(auto& fields) {
+    fields(1, "begin", begin);
+    fields(2, "create", create);
+    fields(3, "remove", remove);
+    fields(4, "forget", forget, 2 * kTreeSnapshotsMax);
+    fields(5, "prune", prune, limits::kRemoveStepMax, limits::kPathBytesMax);
+  }
+  bool operator==(const StepTreeSnapshots&) const = default;
+};
+
+struct HeldBlock {
+  BlockId block;
+  uint64_t since = 0;  // BlockRow::held_since before the groups were asked
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "since", since);
+  }
+  bool operator==(const HeldBlock&) const = default;
+};
+
+// Makes garbage of held blocks that no old row of any group names.
+struct FreeHeldBlocks {
+  std::vector<HeldBlock> blocks;
+  void describe(auto& fields) { fields(1, "blocks", blocks, kHeldBlocksPerEntry); }
+  bool operator==(const FreeHeldBlocks&) const = default;
+};
+
+// A file of a snapshot, or a part of its blocks. Clients pass it on unread.
+struct SnapshotFilePart {
+  std::string rows = {};  // rules/snapshots/file_parts.h
+  uint64_t next = 0;      // SnapshotFileQuery::from of the next part; 0: this part is the last
+  void describe(auto& fields) {
+    fields(1, "rows", rows, limits::kProposalBytesMax);
+    fields(2, "next", next);
+  }
+  bool operator==(const SnapshotFilePart&) const = default;
+};
+
+// Makes a file that shares the blocks of a file in a snapshot. All parts but the last are answered
+// with UploadStarted. Errors as of Copy; Reason::kWeakerBlocks: the bytes have to be copied.
+struct CopyFromSnapshot {
+  std::string path;
+  bool no_replace = false;
+  std::optional<InodeAttributes> attributes = {};
+  SnapshotFilePart part = {};
+  std::optional<FileHandle> upload = {};  // has the parts before
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "no_replace", no_replace);
+    fields(3, "attributes", attributes);
+    fields(4, "part", part);
+    fields(5, "upload", upload);
+  }
+  bool operator==(const CopyFromSnapshot&) const = default;
+};
+
+// --- Queries ---
+
+struct TreeSnapshotsQuery {
+  SnapshotNumber after = 0;
+  std::string name = {};  // not empty: only snapshots of this name
+  void describe(auto& fields) {
+    fields(1, "after", after);
+    fields(2, "name", name, limits::kPathBytesMax);
+  }
+  bool operator==(const TreeSnapshotsQuery&) const = default;
+};
+
+struct TreeSnapshotListing {
+  std::vector<TreeSnapshot> snapshots = {};  // the oldest first
+  SnapshotNumber next = 0;                   // TreeSnapshotsQuery::after of the next page; 0: none
+  void describe(auto& fields) {
+    fields(1, "snapshots", snapshots, limits::kListPageMax);
+    fields(2, "next", next);
+  }
+  bool operator==(const TreeSnapshotListing&) const = default;
+};
+
+// Only at a snapshot. Answered with a SnapshotFilePart.
+struct SnapshotFileQuery {
+  std::string path = {};
+  std::optional<FileHandle> handle = {};  // instead of the path
+  uint64_t from = 0;
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "handle", handle);
+    fields(3, "from", from);
+  }
+  bool operator==(const SnapshotFileQuery&) const = default;
+};
+
+// Where a search of all groups goes on.
+struct ChangesPosition {
+  uint32_t first_slot = 0;
+  uint32_t last_slot = 0;  // of the group that gave `key`
+  std::string key = {};
+  void describe(auto& fields) {
+    fields(1, "first_slot", first_slot);
+    fields(2, "last_slot", last_slot);
+    fields(3, "key", key, limits::kPathBytesMax);
+  }
+  bool operator==(const ChangesPosition&) const = default;
+};
+
+// Only at a snapshot: a page of the changes below a directory, up to a later snapshot in which the
+// same directory has that path.
+struct SnapshotChangesQuery {
+  std::string path;
+  SnapshotNumber until = 0;
+  ChangesPosition position = {};
+  // Not empty: only the names that these files have in the directory are wanted. Ascending.
+  std::vector<uint64_t> files = {};
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "until", until);
+    fields(3, "position", position);
+    fields(4, "files", files, kChangedFilesPerQuery);
+  }
+  bool operator==(const SnapshotChangesQuery&) const = default;
+};
+
+enum class NameKind : uint8_t { kAbsent, kDirectory, kFile };
+constexpr std::pair<NameKind, NameKind> choices(NameKind) {
+  return {NameKind::kAbsent, NameKind::kFile};
+}
+
+struct SnapshotChange {
+  std::string path;
+  NameKind before = NameKind::kAbsent;
+  NameKind after = NameKind::kAbsent;
+  bool in_place = false;  // the same file or directory has other bytes or attributes
+  InodeId unnamed = {};   // not 0: `path` is the directory in which this file was changed
+  void describe(auto& fields) {
+    fields(1, "path", path);
+    fields(2, "before", before);
+    fields(3, "after", after);
+    fields(4, "in_place", in_place);
+    fields(5, "unnamed", unnamed);
+  }
+  bool operator==(const SnapshotChange&) const = default;
+};
+
+// A directory that came, went or was replaced stands for all below it. A split may repeat changes.
+struct SnapshotChanges {
+  std::vector<SnapshotChange> changes = {};
+  std::optional<ChangesPosition> next = {};
+  void describe(auto& fields) {
+    fields(1, "changes", changes, limits::kListPageMax);
+    fields(2, "next", next);
+  }
+  bool operator==(const SnapshotChanges&) const = default;
+};
+
+}  // namespace dogfs::metadata

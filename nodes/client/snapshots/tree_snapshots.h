@@ -1,0 +1,59 @@
+#pragma once
+// The calls of a client on tree snapshots. To read a snapshot, use Client::at_snapshot() or
+// ClientOptions::snapshot. Outcomes and common errors are those of ../client.h; below cluster
+// version 18 the calls give kUnsupported, and the list is empty. The client outlives each call.
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/env/task.h"
+#include "core/namespace/api/inode.h"
+#include "core/namespace/api/snapshots/tree_snapshots.h"
+#include "nodes/client/client.h"
+
+namespace dogfs::nodes {
+
+// For administrators. Errors as of the operations; kUnknown.
+Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
+    Client& client, metadata::CreateTreeSnapshot wanted);
+Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number);
+
+// The oldest first; with a name, only those that have it. A user gets the snapshots of the paths
+// that the user may see.
+Task<Result<std::vector<metadata::TreeSnapshot>>> list_tree_snapshots(Client& client,
+                                                                      std::string name = {});
+// The snapshot of that name whose directory is `path`, or the nearest above it. kNotFound.
+Task<Result<metadata::TreeSnapshot>> find_tree_snapshot(Client& client, std::string path,
+                                                        std::string name);
+
+// Gives `found` every path at or below the directory `path` that differs between two snapshots,
+// once, parents before their entries. A rename is a removal and an addition. A directory counts as
+// changed by its attributes, not by its entries or times. Memory follows the number of changes,
+// where a whole tree that came or went counts once. An error of `found` ends the call.
+using ChangeFound = std::function<Task<Result<void>>(metadata::SnapshotChange)>;
+Task<Result<void>> diff_tree_snapshots(Client& client, std::string path,
+                                       metadata::SnapshotNumber from, metadata::SnapshotNumber to,
+                                       ChangeFound found);
+
+struct SnapshotCopy {
+  metadata::SnapshotNumber snapshot = 0;
+  std::string from;                               // the path in the snapshot
+  std::optional<metadata::FileHandle> file = {};  // instead, for a noncurrent version
+  std::string to;
+  bool overwrite = true;
+  // Absent: those of the source, without its lock. The time of modification is always kept.
+  std::optional<metadata::InodeAttributes> attributes = {};
+};
+// Copies a file of any type into the present, where it appears whole or not at all. A name with
+// hard links gives a file of its own, and a bucket that keeps versions gets a new version. The copy
+// shares the blocks. It moves the bytes instead if the target demands a stronger storage policy or
+// encryption, or if the caller is a user. `client` is set to no snapshot. Errors of Client::copy().
+Task<Result<Changed>> copy_from_snapshot(Client& client, SnapshotCopy copy);
+
+// Client::use() at a snapshot: it walks the tree, and does not count noncurrent versions.
+Task<Result<UseResult>> use_by_walk(Client& client, std::string path);
+
+}  // namespace dogfs::nodes
