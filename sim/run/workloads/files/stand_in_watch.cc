@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <variant>
 
@@ -52,7 +53,7 @@ class StandInWatch final : public WorkloadRun {
 
  private:
   void judge_stand_ins(const metadata::BlocksAllocated& given, const placement::Policy& asked,
-                       Instant when) {
+                       std::optional<Instant> when) {
     for (const metadata::PlacedBlock& block : given.blocks) blocks_.insert(block.block);
     const placement::Policy& stored = given.policy;
     if (stored.is_weaker_than(asked) ||
