@@ -42,6 +42,10 @@ inline constexpr uint64_t kBlockBytesDefault = 64 * kMiB;
 inline constexpr uint64_t kBlockBytesMax = 512 * kMiB;
 inline constexpr uint32_t kCellBytesDefault = 256 * kKiB;
 inline constexpr uint32_t kCellBytesMax = 1 * kMiB;
+// Shares of a metadata server's memory: no new inline files; no growth.
+inline constexpr uint64_t kMemoryHighPercent = 70;
+inline constexpr uint64_t kMemoryFullPercent = 85;
+inline constexpr uint64_t kMemoryLimitBytesMin = 128 * kMiB;
 inline constexpr uint32_t kInlineBytesDefault = 4 * kKiB;  // files up to here live in their inode
 inline constexpr uint32_t kInlineBytesMax = 64 * kKiB;
 inline constexpr uint64_t kCellsPerShardMax = 128 * kKiB;  // bounds a shard's table of checksums

@@ -1,7 +1,7 @@
 #pragma once
 // Telemetry: what a real process keeps for those who watch it: its latest log lines, the steps of
-// requests, an audit log, and its use of the machine. No decision depends on it, and the simulated
-// world has none. Owned by the world; used from the node's thread.
+// requests, an audit log, and its use of the machine. Only the budget of memory depends on it. The
+// simulated world has none. Owned by the world; used from the node's thread.
 
 #include <cstdint>
 #include <string>

@@ -71,6 +71,11 @@ enum class Method : uint16_t {
   kKeyUses = 440,           // when access keys were last used
   kChunkCall = 470,         // pulses, work and shard reports in a partitioned cluster
 
+  // Time (nodes/transport/clock/clock_calls.h), 63x.
+  kReadClock = 630,
+  kClusterTime = 631,
+  kAcceptTime = 632,
+
   // Watching any server, 5xx.
   kMetrics = 500,
   kLogs = 501,

@@ -18,6 +18,7 @@
 #include "nodes/chunk/shard_uploads.h"
 #include "nodes/chunk/shard_verdicts.h"
 #include "nodes/server/server_trust.h"
+#include "nodes/transport/clock/clock_calls.h"
 #include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
@@ -110,6 +111,7 @@ struct ChunkNode::Parts {
       appends.register_with(server);
       balancer.register_with(server);
       heartbeat.register_with(server);
+      serve_clock(env, server);
       rpc::serve_telemetry(env, server, [this](Metrics& metrics) { rebuilder.describe(metrics); });
       for (const auto& name : starts->take_lost_logs()) verdicts.doubt(name);
       disks.when_changed([this] { trigger.request(); });

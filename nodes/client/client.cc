@@ -25,6 +25,7 @@
 #include "nodes/client/read/paced_reader.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/client/tree_steps.h"
+#include "nodes/transport/clock/clock_calls.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
 #include "nodes/transport/server_health.h"
@@ -525,6 +526,28 @@ Task<Result<Changed>> Client::finish_import(uint64_t rows) {
 
 Task<Result<void>> Client::import_into_groups(std::vector<metadata::Operation> steps) {
   return send_import_steps(parts_->env, *session_, std::move(steps));
+}
+
+Task<Result<ClusterTime>> Client::cluster_time() {
+  const auto answer = co_await parts_->calls.ask(rpc::Method::kClusterTime, Buffer(),
+                                                 parts_->options.operation_limit);
+  if (answer) co_return decode_cluster_time(answer->body.text());
+  const Error& error = answer.error();
+  co_return fail(error.is(Code::kUnknown) ? error.as(Code::kUnavailable) : error);
+}
+
+Task<Result<ClusterTime>> Client::accept_time() {
+  CO_TRY(status, co_await cluster_status());
+  std::optional<Error> failure;
+  for (const auto& [id, node] : status.map.nodes()) {
+    if (node.kind != placement::NodeKind::kMetadata || node.state == placement::NodeState::kGone)
+      continue;
+    CO_TRY(address, Address::parse(node.address));
+    const auto done = co_await parts_->rpc.call(address, rpc::Method::kAcceptTime, Buffer(), 5s);
+    if (!done) failure = done.error().in(node.name);
+  }
+  if (failure) co_return fail(*std::move(failure));
+  co_return co_await cluster_time();
 }
 
 Task<Result<ClusterStatus>> Client::cluster_status() {

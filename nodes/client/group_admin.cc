@@ -31,6 +31,7 @@ GroupMember member_of(const proto::MemberStatus& row) {
           .short_of_space = row.short_of_space(),
           .memory_bytes = row.memory_bytes(),
           .memory_limit_bytes = row.memory_limit_bytes(),
+          .memory_needed_bytes = row.memory_needed_bytes(),
           .overloaded = row.overloaded()};
 }
 

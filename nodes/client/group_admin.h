@@ -33,8 +33,9 @@ struct GroupMember {
   uint64_t snapshot_bytes = 0;  // 0: it is being sent none
   bool short_of_space = false;  // its disk is full
   uint64_t memory_bytes = 0;
-  uint64_t memory_limit_bytes = 0;  // 0: it does not report its memory
-  bool overloaded = false;          // it has refused requests for overload in the last seconds
+  uint64_t memory_limit_bytes = 0;   // 0: it does not report its memory
+  uint64_t memory_needed_bytes = 0;  // counted against the limit; 0: its build has no budget
+  bool overloaded = false;           // it has refused requests for overload in the last seconds
 };
 
 struct GroupView {

@@ -394,8 +394,8 @@ void judge_disks(const GroupView& group, const ClusterStatus& status, Findings& 
     const int64_t ahead = server.clock_ahead_seconds;
     if (ahead > kSkewSeconds || ahead < -kSkewSeconds)
       out.push_back({"CLOCK_SKEW", false,
-                     fmt::format("the clock of {} differs by {:+} seconds from the leader's; times "
-                                 "of files and logs may mislead, and lifecycles count from them",
+                     fmt::format("the clock of {} differs by {:+} seconds from the leader's; logs "
+                                 "may mislead, and files may expire late",
                                  server.name, ahead),
                      "synchronize the clocks of both machines: timedatectl set-ntp true"});
   }

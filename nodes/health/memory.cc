@@ -14,18 +14,24 @@ constexpr uint64_t kMemoryLowPercent = 80;
 
 std::optional<Finding> memory_finding(const GroupView& group) {
   std::vector<std::string> low;
+  bool full = false;
   for (const GroupMember& member : group.members) {
     if (member.memory_limit_bytes == 0) continue;
-    const uint64_t percent = member.memory_bytes * 100 / member.memory_limit_bytes;
+    const bool has_budget = member.memory_needed_bytes > 0;
+    const uint64_t bytes = has_budget ? member.memory_needed_bytes : member.memory_bytes;
+    const uint64_t percent = bytes * 100 / member.memory_limit_bytes;
+    full = full || (has_budget && percent >= limits::kMemoryFullPercent);
     if (percent >= kMemoryLowPercent)
       low.push_back(fmt::format("{} ({} % of {} MiB used)", member.name, percent,
                                 member.memory_limit_bytes / limits::kMiB));
   }
   if (low.empty()) return std::nullopt;
-  return Finding{"METADATA_MEMORY_LOW", false,
-                 fmt::format("nearly out of memory: {}", fmt::join(low, ", ")),
-                 "add memory or remove files. A lower inline size makes new small files take less: "
-                 "dogfs admin inline"};
+  return Finding{
+      "METADATA_MEMORY_LOW", false,
+      fmt::format("nearly out of memory: {}{}", fmt::join(low, ", "),
+                  full ? "; only reads and removals are possible" : ""),
+      "add memory, or remove files, trash and snapshots. More metadata servers can share "
+      "the load: dogfs admin groups"};
 }
 
 }  // namespace dogfs::nodes

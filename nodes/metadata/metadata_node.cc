@@ -29,6 +29,8 @@
 #include "nodes/metadata/security/trust/root_key_service.h"
 #include "nodes/metadata/security_service.h"
 #include "nodes/metadata/server_service.h"
+#include "nodes/metadata/state/cluster_clock.h"
+#include "nodes/metadata/state/memory_gauge.h"
 #include "nodes/server/data_directory.h"
 
 namespace dogfs::nodes {
@@ -40,6 +42,8 @@ struct MetadataNode::Parts {
         ServerTrust& own_trust)
       : raft(std::move(opened)),
         group(env, raft->host(), state),
+        clock(env, group, raft->peers(), raft->client()),
+        gauge(env, group, options.memory_limit_bytes, [this] { return groups.table_bytes(); }),
         trust(env, group, state, own_trust),
         root_keys(env, group, raft->peers(), trust),
         enrolment(env, group, raft->peers(), trust, options.trust.capability_period),
@@ -58,7 +62,7 @@ struct MetadataNode::Parts {
         chunk_calls(env, groups, trust),
         exports(env, root, directory),
         balancer(env, options.groups, root, directory, others, key_watch),
-        memory(env, group, raft->peers(), raft->client()),
+        memory(env, gauge, raft->peers(), raft->client()),
         slow(env, group, [this] { directions.call_for_heartbeats(); }),
         service(options.raft.cluster,
                 {env, group, raft->peers(), root.liveness, slow, root.deletion, exports,
@@ -84,6 +88,7 @@ struct MetadataNode::Parts {
   void register_services(Env& env) {
     raft->register_with(server);
     pace.register_with(server);
+    clock.register_with(server);
     service.register_with(server);
     groups.set_news_answer([this](const proto::GroupNews& news) {
       proto::GroupNews answer = others.answer_news(news);
@@ -109,6 +114,8 @@ struct MetadataNode::Parts {
     security.register_with(server);
     rpc::serve_telemetry(env, server, [this](Metrics& metrics) {
       group.describe(metrics);
+      clock.describe(metrics);
+      gauge.describe(metrics);
       groups.describe(metrics);
       relay.describe(metrics);
       metrics.add(
@@ -120,6 +127,8 @@ struct MetadataNode::Parts {
 
   std::unique_ptr<RaftServer> raft;
   MetadataGroup group;
+  ClusterClock clock;
+  MemoryGauge gauge;
   TrustBook trust;
   RootKeyService root_keys;
   Enrolment enrolment;
@@ -221,7 +230,8 @@ Task<> MetadataNode::serve(Nursery& children, std::unique_ptr<Listener> listener
   children.spawn(parts_->greetings.run());
   children.spawn(parts_->admission.run());
   children.spawn(parts_->group_service.run());
-  if (env_.telemetry() != nullptr) children.spawn(parts_->memory.run());
+  children.spawn(parts_->clock.run());
+  children.spawn(parts_->memory.run([this] { return parts_->groups.led(); }));
   if (env_.telemetry() != nullptr) children.spawn(parts_->key_uses.run());
   auto ended = co_await parts_->raft->run();
   if (!ended) failure_ = ended.error();

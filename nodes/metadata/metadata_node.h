@@ -57,6 +57,7 @@ struct MetadataNodeOptions {
   TrustOptions trust;
   Duration report_every = std::chrono::hours(6);  // that chunk servers tell of all their shards
   MasterKeySource master_key;
+  uint64_t memory_limit_bytes = 0;  // 0: that of the machine or the cgroup, which also caps it
   uint64_t rows_per_turn = metadata::kRowsPerTurn;  // of background work
   RowCounts* rows_read = nullptr;            // if given, counts the rows that this server reads
   uint64_t* refused_for_overload = nullptr;  // likewise, those refusals

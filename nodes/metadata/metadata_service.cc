@@ -85,7 +85,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   const KeyCommand command = request.run_key_command() ? KeyCommand::kRun : KeyCommand::kLastResult;
   if (request.only_master_keys())
     co_return co_await parts_.keys.answer(call.peer.principal.role, command);
-  if (parts_.group.leading()) co_await parts_.others.survey();
+  if (parts_.group.leading() && !request.only_own()) co_await parts_.others.survey();
   const raft::Core& core = parts_.group.host().core();
   proto::MetadataStatusReply reply;
   reply.set_node(core.self().node.value);
@@ -99,7 +99,8 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   reply.set_last(core.last().index.value);
   reply.set_snapshot(core.log().snapshot().last.index.value);
   reply.set_cluster(cluster_.value);
-  reply.set_memory_bytes(parts_.memory.own().bytes);
+  reply.set_memory_bytes(parts_.memory.own().resident_bytes);
+  reply.set_memory_needed_bytes(parts_.memory.own().needed_bytes);
   reply.set_memory_limit_bytes(parts_.memory.own().limit_bytes);
   reply.set_overloaded(server_->is_overloaded());
   reply.set_security(static_cast<uint32_t>(parts_.trust.state().mode));
@@ -110,7 +111,7 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   }
   for (const auto& member : core.configuration().members()) describe(member, *reply.add_members());
   parts_.keys.describe(call.peer.principal.role, reply);
-  if (parts_.group.leading()) {
+  if (parts_.group.leading() && !request.only_own()) {
     describe_disks(reply);
     const trust::Role role = call.peer.principal.role;
     const bool sees_paths = role == trust::Role::kUnchecked || rights::kOperators.has(role);
@@ -160,8 +161,9 @@ void MetadataService::describe(const raft::Member& member, proto::MemberStatus& 
   if (core.followers() == nullptr) return;
   row.set_heard(core.is_heard(member));
   row.set_short_of_space(core.is_short_of_space(member));
-  const MemoryUse memory = parts_.memory.of(member);
-  row.set_memory_bytes(memory.bytes);
+  const MemoryReading memory = parts_.memory.of(member);
+  row.set_memory_bytes(memory.resident_bytes);
+  row.set_memory_needed_bytes(memory.needed_bytes);
   row.set_memory_limit_bytes(memory.limit_bytes);
   row.set_overloaded(member == core.self() ? server_->is_overloaded()
                                            : parts_.memory.is_overloaded(member));

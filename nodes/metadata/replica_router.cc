@@ -8,6 +8,7 @@
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/raft/leader_replies.h"
+#include "nodes/metadata/state/memory_gauge.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -36,6 +37,7 @@ GroupReplica& ReplicaRouter::add(RaftHost& host, ReplicatedState& state) {
   auto& metadata = static_cast<MetadataState&>(state);  // RaftServerOptions::make_state made it
   Hosted& hosted = replicas_[host.core().options().group];
   hosted.group = std::make_unique<MetadataGroup>(shared_.env, host, metadata);
+  hosted.group->gauges() = shared_.root.gauges();
   hosted.replica = std::make_unique<GroupReplica>(shared_, *hosted.group, metadata);
   return *hosted.replica;
 }
@@ -99,6 +101,13 @@ std::vector<MetadataGroup*> ReplicaRouter::led() const {
   for (const auto& [id, hosted] : replicas_)
     if (hosted.replica->group.leading()) groups.push_back(&hosted.replica->group);
   return groups;
+}
+
+uint64_t ReplicaRouter::table_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [id, hosted] : replicas_)
+    bytes += MemoryGauge::bytes_of(hosted.replica->group.state().tables());
+  return bytes;
 }
 
 std::vector<GroupReplica*> ReplicaRouter::leading() const {

@@ -24,6 +24,8 @@ class ReplicaRouter {
   // The groups that this server leads.
   std::vector<MetadataGroup*> led() const;
   std::vector<GroupReplica*> leading() const;
+  // The memory of all hosted rows, as the MemoryGauge counts it.
+  uint64_t table_bytes() const;
   // The handler with which the root group's leader answers a server's news.
   using AnswerNews = std::function<proto::GroupNews(const proto::GroupNews&)>;
   void set_news_answer(AnswerNews answer) { answer_news_ = std::move(answer); }

@@ -14,6 +14,7 @@
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_records.h"
 #include "nodes/mount/inode_table.h"
+#include "nodes/mount/translation/mount_clock.h"
 
 namespace dogfs::mount {
 
@@ -28,6 +29,7 @@ struct MountParts {
   Handover& handover;
   FileRecords records{handover};
   MountCounts counts = {};
+  MountClock clock{env};
   std::optional<metadata::Asker> user = {};  // whom the cluster checks, if anybody
   Nursery* background = nullptr;             // while FileSystem::run() runs
   uint32_t cluster_version = 0;              // as in InodeFound, when the mount last asked

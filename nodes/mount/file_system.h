@@ -46,6 +46,8 @@ class FileSystem {
   // Commits all changes and ends all claims. False: some changes were lost.
   Task<bool> detach();
   MountCounts counts() const;
+  // The time of a change that is made now.
+  WallTime now() const { return parts_.clock.now(); }
   // For a mount that takes over from another: holds the node again, if it is a directory or an open
   // file. The file's handles then work again, too. In file_system_takeover.cc.
   Task<> recall(NodeNumber node);

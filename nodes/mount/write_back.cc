@@ -143,7 +143,7 @@ Task<Attempt<>> WriteBack::write(Users users, InodePointer inode, std::optional<
   batch.appends = !offset;
   if (batch.appends) batch.append_end = length + bytes.size();
   batch.bytes.write(offset.value_or(batch.bytes.end()), std::move(bytes));
-  batch.attributes.modified = batch.changed = parts_.env.wall_now();
+  batch.attributes.modified = batch.changed = parts_.clock.now();
   state->has_written = true;
   batch.unsealed_until = may_continue ? parts_.env.now() + kAppendContinuesWithin : Instant();
   if (may_continue) co_return Attempt<>();
@@ -162,7 +162,7 @@ void WriteBack::defer(uint32_t user, const InodePointer& inode,
   take_if_set(batch.attributes.mode, change.mode);
   take_if_set(batch.attributes.accessed, change.accessed);
   take_if_set(batch.attributes.modified, change.modified);
-  batch.changed = parts_.env.wall_now();
+  batch.changed = parts_.clock.now();
 }
 
 Task<Attempt<uint64_t>> WriteBack::commit_now(uint32_t user, InodePointer inode, Immediate change) {
@@ -173,7 +173,7 @@ Task<Attempt<uint64_t>> WriteBack::commit_now(uint32_t user, InodePointer inode,
   batch->reshape = std::move(change.reshape);
   batch->source = std::move(change.source);
   batch->attributes = std::move(change.attributes);
-  batch->changed = parts_.env.wall_now();
+  batch->changed = parts_.clock.now();
   batch->is_awaited = true;
   batch->users = {user};
   batch->closes = state.writing_handles == 0;

@@ -29,6 +29,7 @@ constexpr int kPauseShare = 4;
 constexpr Duration kFailureCountsFor = 4s;
 // A request for a lost group ends after the first round of the servers that ends later than this.
 constexpr Duration kLostGroupLimit = 250ms;
+constexpr Duration kAvoidInlineFor = 60s;
 
 bool blames_other_group(const Error& error, GroupId asked) {
   return blames_group(error) && error.group != asked.value;
@@ -251,6 +252,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
   }
   leaders_.insert_or_assign(search.group, to);
   silences_.erase(search.group);
+  if (body.avoid_inline()) inline_avoided_until_ = env_.now() + kAvoidInlineFor;
   for (const uint32_t group : body.groups()) routes_.learn(GroupId(group));
   routes_.answered(search.group, metadata::index_at(LogIndex(body.index())));
   co_return MetadataAnswer{.index = LogIndex(body.index()),

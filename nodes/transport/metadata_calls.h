@@ -80,6 +80,8 @@ class MetadataCalls {
   std::optional<Address> leader(GroupId group = kRootGroup) const;
   // For errors: "metadata leader", or "leader of metadata group 16384".
   std::string leader_in_words(GroupId group) const;
+  // A leader has said lately that its group is short of memory.
+  bool avoids_inline() const { return env_.now() < inline_avoided_until_; }
   // For calls to one particular metadata server.
   Ways& ways() { return ways_; }
   Routes& routes() { return routes_; }
@@ -113,6 +115,7 @@ class MetadataCalls {
   std::map<GroupId, Silence> silences_;
   std::map<GroupId, RetryBudget> budgets_;
   Routes routes_;
+  Instant inline_avoided_until_ = Instant::min();
   std::vector<Address> strangers_;  // of the servers, those of another kind
   size_t first_server_ = 0;  // where the next search begins: anywhere, but behind a silent server
   Ways ways_;

@@ -149,7 +149,7 @@ Task<Result<std::shared_ptr<Session::Registered>>> Session::registered(RoutedReq
 Task<Result<uint32_t>> Session::inline_bytes() {
   RoutedRequest way(calls_, limit_);
   CO_TRY(registered, co_await this->registered(way));
-  co_return registered->inline_bytes;
+  co_return calls_.avoids_inline() ? 0 : registered->inline_bytes;
 }
 
 void Session::note(LogIndex answered_at) {

@@ -211,7 +211,7 @@ void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat* values, int to
                 fuse_file_info* file) {
   FuseShell& shell = shell_of(request);
   const mount::HandleNumber handle = file == nullptr ? 0 : FuseShell::own_handle(*file);
-  const mount::StatChange change = stat_change_of(*values, to_set, shell.env.wall_now());
+  const mount::StatChange change = stat_change_of(*values, to_set, shell.files.now());
   shell.answer({request, "setattr", node},
                shell.files.set_stat(caller_of(request), node, change, handle), reply_stat);
 }

@@ -7,12 +7,16 @@
 #include "core/env/env.h"
 #include "core/env/hold_up.h"
 #include "core/env/telemetry.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/gateway/objects/users_records.h"
 
 namespace dogfs::nodes {
 namespace {
+
+// A gateway that is further behind leaves the turns to other gateways.
+constexpr int64_t kSweeperBehindSecondsMax = 900;
 
 // One pass over one bucket.
 class BucketSweep {
@@ -161,6 +165,15 @@ class BucketSweep {
   bool decided_ = false;
 };
 
+// An older cluster has no time of its own. Its refusal depends on its build.
+Task<Result<ClusterTime>> time_for_sweep(Env& env, Client& client) {
+  const auto time = co_await client.cluster_time();
+  if (time || time.error().is(Code::kUnavailable)) co_return time;
+  CO_TRY(status, co_await client.cluster_status());
+  if (status.settings.cluster_version >= metadata::kAgingVersion) co_return time;
+  co_return ClusterTime{env.wall_now(), env.wall_now()};
+}
+
 Task<Result<std::vector<std::string>>> buckets_with_lifecycle(Client& client) {
   std::vector<std::string> out;
   metadata::ListQuery query{.path = "/", .after = {}, .limit = 100};
@@ -189,9 +202,13 @@ Task<> LifecycleSweeper::run() {
 // sweep, or nothing if another gateway has swept within the interval.
 Task<Result<std::optional<int64_t>>> LifecycleSweeper::take_turn() {
   UsersRecords records(client_);
-  const int64_t now = env_.wall_now().seconds();
+  CO_TRY(time, co_await time_for_sweep(env_, client_));
+  const int64_t now = std::min(time.trusted, env_.wall_now()).seconds();
+  if (time.trusted.seconds() - now > kSweeperBehindSecondsMax)
+    co_return fail(Code::kPrecondition, "this gateway's clock is {} seconds behind; set it",
+                   time.trusted.seconds() - now);
   if (const auto last = co_await records.read("turns", "lifecycle")) {
-    if (std::abs(now - last->made.seconds()) < interval()) co_return std::nullopt;
+    if (std::abs(time.stamp.seconds() - last->made.seconds()) < interval()) co_return std::nullopt;
     CO_TRY_VOID(co_await records.remove("turns", "lifecycle"));
   }
   CO_TRY_VOID(co_await records.add("turns", {.name = "lifecycle"}));

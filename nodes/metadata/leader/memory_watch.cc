@@ -1,35 +1,39 @@
 #include "nodes/metadata/leader/memory_watch.h"
 
+#include <utility>
+
+#include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kMeasureMemoryEvery = 5s;
+constexpr Duration kAskForMemoryEvery = 5s;
+constexpr Duration kAskForScarceMemoryEvery = 500ms;
 constexpr Duration kMemoryAnswerLimit = 2s;
 
 }  // namespace
 
-Task<> MemoryWatch::run() {
-  for (;; co_await env_.sleep(kMeasureMemoryEvery)) {
-    own_ = env_.telemetry()->memory();
-    std::map<raft::Member, Said> said;
-    const raft::Core& core = group_.host().core();
-    const auto members = core.configuration().members();  // a copy: it may change meanwhile
-    for (const raft::Member& member : members) {
-      if (!group_.leading() || member == core.self() || !core.is_heard(member)) continue;
-      const Said answer = co_await ask(member);
-      said[member] = answer;
+Task<> MemoryWatch::run(std::function<std::vector<MetadataGroup*>()> led) {
+  if (env_.telemetry() == nullptr && own().limit_bytes == 0) co_return;
+  for (;; co_await env_.sleep(kAskForScarceMemoryEvery)) {
+    std::map<raft::Member, Asked> members;
+    for (MetadataGroup* group : led()) {
+      const raft::Core& core = group->host().core();
+      for (const raft::Member& member : core.configuration().members())
+        if (member != core.self() && core.is_heard(member)) members[member] = others_[member];
     }
-    others_ = std::move(said);
+    others_ = std::move(members);
+    co_await nursery(env_, [this](Nursery& calls) {
+      for (const auto& [member, asked] : others_) {
+        const MemoryReading memory = of(member);
+        const bool scarce = memory.limit_bytes > 0 && memory.needed_bytes > memory.limit_bytes / 3;
+        if (scarce || env_.now() >= asked.again_at) calls.spawn(ask(member));
+      }
+      return calls.join();
+    });
   }
-}
-
-MemoryUse MemoryWatch::of(const raft::Member& member) const {
-  if (member == group_.host().core().self()) return own_;
-  const auto found = others_.find(member);
-  return found == others_.end() ? MemoryUse() : found->second.memory;
 }
 
 bool MemoryWatch::is_overloaded(const raft::Member& member) const {
@@ -37,16 +41,20 @@ bool MemoryWatch::is_overloaded(const raft::Member& member) const {
   return found != others_.end() && found->second.overloaded;
 }
 
-Task<MemoryWatch::Said> MemoryWatch::ask(raft::Member member) {
+Task<> MemoryWatch::ask(raft::Member member) {
   const Address address = peers_.address(member.node);
-  if (address.host.empty()) co_return Said();
+  if (address.host.empty()) co_return;
+  proto::MetadataStatusRequest request;
+  request.set_only_own(true);
   const auto answer = co_await client_.call<proto::MetadataStatusReply>(
-      address, rpc::Method::kMetadataStatus, proto::MetadataStatusRequest(), kMemoryAnswerLimit);
+      address, rpc::Method::kMetadataStatus, request, kMemoryAnswerLimit);
+  Asked& asked = others_.at(member);
+  asked = {.again_at = env_.now() + kAskForMemoryEvery};
   // Another server may have taken its address.
-  if (!answer || answer->message.store() != member.store.value) co_return Said();
-  co_return Said{.memory = {.bytes = answer->message.memory_bytes(),
-                            .limit_bytes = answer->message.memory_limit_bytes()},
-                 .overloaded = answer->message.overloaded()};
+  if (!answer || answer->message.store() != member.store.value) co_return;
+  const proto::MetadataStatusReply& said = answer->message;
+  asked.overloaded = said.overloaded();
+  gauge_.hear(member, {said.memory_bytes(), said.memory_needed_bytes(), said.memory_limit_bytes()});
 }
 
 }  // namespace dogfs::nodes

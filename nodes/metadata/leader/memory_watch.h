@@ -1,12 +1,14 @@
 #pragma once
-// MemoryWatch: the memory use of this metadata server and, on the leader, that of the other
-// members. Their answers also say whether they are overloaded. Only the status depends on it. Owned
-// by the metadata node; one thread.
+// MemoryWatch: asks the members of the groups that this server leads for their use of memory, and
+// tells the MemoryGauge. Their answers also say whether they are overloaded. Owned by the metadata
+// node; one thread.
 
+#include <functional>
 #include <map>
+#include <vector>
 
-#include "core/env/telemetry.h"
 #include "nodes/metadata/raft/raft_peers.h"
+#include "nodes/metadata/state/memory_gauge.h"
 #include "nodes/metadata/state/metadata_group.h"
 
 namespace dogfs::rpc {
@@ -17,31 +19,30 @@ namespace dogfs::nodes {
 
 class MemoryWatch {
  public:
-  MemoryWatch(Env& env, MetadataGroup& group, RaftPeers& peers, rpc::Client& client)
-      : env_(env), group_(group), peers_(peers), client_(client) {}
+  MemoryWatch(Env& env, MemoryGauge& gauge, RaftPeers& peers, rpc::Client& client)
+      : env_(env), gauge_(gauge), peers_(peers), client_(client) {}
 
-  // For ever. Only in a world that has telemetry.
-  Task<> run();
+  // For ever, unless this server has no limit.
+  Task<> run(std::function<std::vector<MetadataGroup*>()> led);
 
-  MemoryUse own() const { return own_; }
-  // Zeros for a member that did not answer the last time, or whose build does not report.
-  MemoryUse of(const raft::Member& member) const;
-  // Of another member, likewise.
+  MemoryReading own() const { return gauge_.own(); }
+  // Zeros for a member that has not answered lately, or whose build does not report.
+  MemoryReading of(const raft::Member& member) const { return gauge_.of(member); }
+  // Of another member, by its last answer.
   bool is_overloaded(const raft::Member& member) const;
 
  private:
-  struct Said {
-    MemoryUse memory;
+  struct Asked {
+    Instant again_at = Instant::min();
     bool overloaded = false;
   };
-  Task<Said> ask(raft::Member member);
+  Task<> ask(raft::Member member);
 
   Env& env_;
-  MetadataGroup& group_;
+  MemoryGauge& gauge_;
   RaftPeers& peers_;
   rpc::Client& client_;
-  MemoryUse own_;
-  std::map<raft::Member, Said> others_;
+  std::map<raft::Member, Asked> others_;
 };
 
 }  // namespace dogfs::nodes

@@ -271,7 +271,7 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
     if (hindrance || !command) return hindrance;
     // An earlier copy of the request may have been decided meanwhile. Its entry gives the answer.
     if (group_.state().tables().result(command->client, command->request)) return hindrance;
-    command->wall = env_.wall_now();
+    command->wall = group_.time();
     return metadata::rehearse(group_.state(), *command, transaction, &decision.read_sets);
   };
   Plan plan{attempt, {.rows = kStepEntriesMax, .blocks = true}};

@@ -26,6 +26,12 @@ rpc::Reply leader_reply(LogIndex index, std::string_view body) {
   return {Buffer::written(size, write), {}};
 }
 
+void ask_to_avoid_inline(rpc::Reply& reply) {
+  proto::MetadataReply hint;
+  hint.set_avoid_inline(true);
+  reply.message = Buffer::take(hint.SerializeAsString().append(reply.message.text()));
+}
+
 rpc::Reply redirection(const raft::Core& core, const RaftPeers& peers) {
   return redirection(core.leader().node, peers);
 }

@@ -18,4 +18,7 @@ rpc::Reply leader_reply(LogIndex index, std::string_view body);
 rpc::Reply redirection(const raft::Core& core, const RaftPeers& peers);
 rpc::Reply redirection(NodeId leader, const RaftPeers& peers);
 
+// Adds to a leader's reply that small files should be stored on chunk servers.
+void ask_to_avoid_inline(rpc::Reply& reply);
+
 }  // namespace dogfs::nodes

@@ -14,9 +14,11 @@
 #include "nodes/metadata/partition/coordinator.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/raft/leader_replies.h"
+#include "nodes/metadata/requests/memory_admission.h"
 #include "nodes/metadata/security/audit.h"
 #include "nodes/metadata/security/issuer.h"
 #include "nodes/metadata/security/keys/key_keeper.h"
+#include "nodes/metadata/state/cluster_clock.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -46,6 +48,7 @@ struct RequestService::Execution {
   bool reopens = false;  // a repeated OpenAppend whose answer the session already holds
   int authorisations = 0;
   bool was_held = false;
+  bool awaited_clock = false;
   std::optional<Instant> locked_since;
   std::optional<ProposalBacklog::Entry> proposed;
 };
@@ -61,9 +64,14 @@ Task<> RequestService::run(Nursery& children) {
 
 rpc::Reply RequestService::reply(LogIndex index, std::string_view body, bool with_groups) const {
   const LogIndex position = index ? metadata::position_in(parts_.group.id(), index) : index;
-  if (!with_groups || !partitioned()) return leader_reply(position, body);
-  parts_.directory.learn(parts_.group.state().tables().group().slots);
-  return parts_.directory.reply_with_groups(position, body);
+  with_groups = with_groups && partitioned();
+  if (with_groups) parts_.directory.learn(parts_.group.state().tables().group().slots);
+  rpc::Reply out = with_groups ? parts_.directory.reply_with_groups(position, body)
+                               : leader_reply(position, body);
+  // Mutant M4323: clients go on making inline files.
+  if (parts_.group.memory_pressure() != MemoryPressure::kNone && !MUTANT("M4323"))
+    ask_to_avoid_inline(out);
+  return out;
 }
 
 rpc::Reply RequestService::redirect() const {
@@ -104,6 +112,8 @@ void RequestService::execute(Pending pending) {
   // The entries of earlier terms may remove a key, or close an open cluster.
   if (!pending->current && !parts_.group.is_current())
     return execute_when_current(std::move(pending));
+  if (!pending->awaited_clock && children_ != nullptr && !parts_.group.gauges().clock->is_checked())
+    return children_->spawn(wait_for_clock(std::move(pending)));
   metadata::Command& command = pending->command;
   const metadata::StateMachine& state = parts_.group.state();
   Result<void> allowed = gatekeeper_.identify(pending->call.peer.principal);
@@ -124,7 +134,7 @@ void RequestService::execute(Pending pending) {
   if (hindrance) return go_on_later(std::move(pending), {hindrance->locked}, state.applied());
   if (!allowed) return refuse(std::move(pending), std::move(allowed).error());
   if (!command.clearance) return propose(std::move(pending), {});
-  command.wall = parts_.env.wall_now();
+  command.wall = parts_.group.time();
   auto entry = entry_for_user(command, pending->call.peer);
   if (!entry) return refuse(std::move(pending), std::move(entry).error());
   propose(std::move(pending), *std::move(entry));
@@ -150,6 +160,12 @@ Result<void> RequestService::authorise(const metadata::StateMachine& view, const
   TRY_VOID(gatekeeper_.clear(view, peer, command));
   TRY_VOID(capability::Issuer(parts_.env.trust(), view.tables(), peer.principal)
                .check(command.operation));
+  // Chunk servers move inline files out of the memory.
+  const trust::Role role = peer.principal.role;
+  const bool from_server =
+      role == trust::Role::kChunk || (role == trust::Role::kUnchecked && peer.identity.node);
+  if (!from_server && parts_.group.memory_pressure() == MemoryPressure::kFull)
+    TRY_VOID(check_adds_no_rows(command.operation));
   return check_possible(view, command);
 }
 
@@ -202,7 +218,7 @@ void RequestService::refer(Pending pending, const std::optional<metadata::Elsewh
     return pending->respond(
         reply(parts_.group.state().applied(), proto::encode_response(*elsewhere), true));
   stand_in.operation = metadata::RenewLease{};
-  stand_in.wall = parts_.env.wall_now();
+  stand_in.wall = parts_.group.time();
   if (elsewhere)
     stand_in.transaction =
         metadata::pack(metadata::Transaction{.id = {}, .index = {}, .referral = elsewhere});
@@ -220,6 +236,12 @@ Task<> RequestService::wait_for_readers(Pending pending) {
   co_await holds.wait_for(holds.in_the_way_of(pending->command.operation));
   pending->was_held = true;
   execute_again(std::move(pending));
+}
+
+Task<> RequestService::wait_for_clock(Pending pending) {
+  co_await parts_.group.gauges().clock->check();
+  pending->awaited_clock = true;
+  execute(std::move(pending));
 }
 
 Task<> RequestService::wait_for_locks(Pending pending) {

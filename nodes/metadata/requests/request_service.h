@@ -77,6 +77,7 @@ class RequestService {
   void refer(Pending pending, const std::optional<metadata::Elsewhere>& elsewhere);
   void go_on_later(Pending pending, metadata::Unfinished why, LogIndex tried_at);
   Task<> wait_for_readers(Pending pending);
+  Task<> wait_for_clock(Pending pending);
   Task<> wait_for_locks(Pending pending);
   Task<> execute_jointly(Pending pending, LogIndex tried_at);
   void finish(Pending pending, Result<Committed> committed);

@@ -2,6 +2,8 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/namespace_codec.h"
+#include "nodes/metadata/state/cluster_clock.h"
+#include "nodes/metadata/state/memory_gauge.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -55,12 +57,12 @@ Task<Result<Committed>> MetadataGroup::execute(metadata::Command command) {
     if (!leads(asked_in)) co_return fail(Code::kNotLeader, "this server leads the group no more");
   }
   CO_TRY_VOID(check_version(command));
-  command.wall = env_.wall_now();
+  command.wall = time();
   co_return co_await host_.propose(Buffer::take(proto::encode_command(command)));
 }
 
 void MetadataGroup::execute(std::string_view command, RaftHost::ProposalThen then) {
-  host_.propose(Buffer::take(proto::stamped_command(command, env_.wall_now())), std::move(then));
+  host_.propose(Buffer::take(proto::stamped_command(command, time())), std::move(then));
 }
 
 Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operation,
@@ -76,6 +78,19 @@ Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operati
   }
   CO_TRY(response, proto::decode_response(committed.reply.text()));
   co_return response;
+}
+
+WallTime MetadataGroup::time() const {
+  return gauges_.clock != nullptr ? gauges_.clock->stamp() : env_.wall_now();
+}
+
+std::optional<WallTime> MetadataGroup::trusted_time() const {
+  return gauges_.clock != nullptr ? gauges_.clock->trusted() : env_.wall_now();
+}
+
+MemoryPressure MetadataGroup::memory_pressure() const {
+  if (gauges_.memory == nullptr) return MemoryPressure::kNone;
+  return gauges_.memory->pressure(host_.core().configuration());
 }
 
 Task<> MetadataGroup::leadership() {

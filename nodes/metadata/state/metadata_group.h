@@ -74,7 +74,7 @@ class MetadataGroup {
   // All groups of a server share these. Null: the machine's own clock counts, or no limit does.
   struct Gauges {
     ClusterClock* clock = nullptr;
-    const MemoryGauge* memory = nullptr;
+    MemoryGauge* memory = nullptr;
   };
   Gauges& gauges() { return gauges_; }
   // The date of a log entry that is proposed now: ClusterTime::stamp.

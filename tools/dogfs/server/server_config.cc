@@ -56,6 +56,8 @@ void read_metadata_keys(const Settings& settings, ServerConfig& config) {
   config.suspect_after_seconds = settings.optional_number("suspect_after_seconds");
   config.dead_after_seconds = settings.optional_number("dead_after_seconds");
   config.replace_after_seconds = settings.optional_number("replace_after_seconds");
+  config.memory_limit_bytes =
+      settings.optional_number("memory_limit_bytes", {limits::kMemoryLimitBytesMin, INT64_MAX});
   if (settings.has("master_key_file")) config.master_key.file = settings.text("master_key_file");
   if (settings.has("master_key_command"))
     config.master_key.command = settings.text("master_key_command");
@@ -141,6 +143,7 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
   if (suspect_after_seconds)
     options.liveness.suspect_after = std::chrono::seconds(*suspect_after_seconds);
   if (dead_after_seconds) options.liveness.dead_after = std::chrono::seconds(*dead_after_seconds);
+  options.memory_limit_bytes = memory_limit_bytes.value_or(0);
   if (replace_after_seconds)
     options.groups.replace_after = std::chrono::seconds(*replace_after_seconds);
   if (rebuild_after_seconds)

@@ -134,6 +134,11 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   config.master_key = flags.master_key;
   TRY_VOID(check_server_names(config, ConfigSource::kFlags));
   config.lease_drift_percent = flags.lease_drift_percent;
+  if (!flags.memory_limit.empty()) {
+    config.memory_limit_bytes = parse_bytes(flags.memory_limit).value_or(0);
+    if (config.memory_limit_bytes < limits::kMemoryLimitBytesMin)
+      return fail(Code::kInvalid, "--memory-limit takes a size of 128MiB or more, such as 16GiB");
+  }
   for (const auto& [text, time] : {std::pair(flags.rebuild_after, &config.rebuild_after_seconds),
                                    std::pair(flags.suspect_after, &config.suspect_after_seconds),
                                    std::pair(flags.dead_after, &config.dead_after_seconds),
@@ -215,6 +220,9 @@ void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
       "--rebuild-after", flags.rebuild_after,
       "How long a chunk server may be dead before its shards are rebuilt. Blocks without margin "
       "are repaired at once. Use the same value on all metadata servers [default: 10m]");
+  command.add_option("--memory-limit", flags.memory_limit,
+                     "Memory that this server may use, such as 16GiB. Near it, new files are "
+                     "refused [default: that of the machine or the cgroup]");
   command.add_option("--suspect-after", flags.suspect_after,
                      "A chunk server that is unresponsive for this time, such as 5s, gets no new "
                      "shards [default: 1.5 seconds]");

@@ -55,6 +55,7 @@ struct ServerFlags {
   std::string suspect_after;  // likewise
   std::string dead_after;     // likewise
   std::string replace_after;  // likewise
+  std::string memory_limit;   // likewise
   std::optional<uint64_t> repair_mib;
   MasterKeyPlace master_key;
 };

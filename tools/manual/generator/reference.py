@@ -47,6 +47,7 @@ KEYS = {
         ("dead_after_seconds", "number", "As `--dead-after`"),
         ("rebuild_after_seconds", "number", "As `--rebuild-after`"),
         ("replace_after_seconds", "number", "As `--replace-after`"),
+        ("memory_limit_bytes", "number", "As `--memory-limit`"),
         ("master_key_file", "string", "As `--master-key-file`"),
         ("master_key_command", "string", "As `--master-key-command`"),
         ("recovery_file", "string", "As `--recovery-file`"),

@@ -268,7 +268,9 @@ Task<Result<bool>> purge_entry(RestCall& call, TrashView& view, ListEntry entry)
 Task<Result<void>> purge_all(RestCall& call, TrashView& view) {
   uint64_t removed = 0;
   uint64_t kept = 0;
-  const WallTime begun = call.env.wall_now();
+  const auto time = co_await call.client.cluster_time();
+  if (!time && time.error().is(Code::kUnavailable)) co_return fail(time.error());
+  const WallTime begun = time ? time->stamp : call.env.wall_now();
   std::string after;
   for (bool more = true; more;) {
     CO_TRY(page, co_await trash_page(call, after, limits::kListPageMax));

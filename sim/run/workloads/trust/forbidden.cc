@@ -30,6 +30,7 @@ const std::vector<CallRight>& call_rights() {
       {{kMetadata, kChangeGroup}, {}},
       {{kMetadata, kTransferLeadership}, {}},
       {{kMetadata, kRaiseVersion}, {}},
+      {{kMetadata, kAcceptTime}, {}},
       {{kMetadata, kChangeServers}, kGateway},
       {{kMetadata, kChangeGroups}, kGateway},
       {{kMetadata, kCallGroup}, kMetadata},

@@ -1,0 +1,83 @@
+#pragma once
+// ClusterClock: the cluster's time on one metadata server (README.md). It asks other servers for
+// their clocks at the start, when its own clock steps, and once a minute. Below cluster version 17
+// it gives the machine's own time. Owned by the metadata node; one thread.
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/env/complaint.h"
+#include "core/env/event.h"
+#include "core/env/nursery.h"
+#include "core/rpc/client.h"
+#include "core/rpc/server.h"
+#include "nodes/metadata/raft/raft_peers.h"
+#include "nodes/metadata/state/clock_vote.h"
+#include "nodes/metadata/state/metadata_group.h"
+
+namespace dogfs::nodes {
+
+class ClusterClock {
+ public:
+  // Becomes the clock of `root`.
+  ClusterClock(Env& env, MetadataGroup& root, RaftPeers& peers, rpc::Client& client);
+
+  void register_with(rpc::Server& server);
+  // For ever.
+  Task<> run();
+
+  // False until the first vote, and between a step of the machine's clock and the next vote.
+  bool is_checked() const;
+  // Waits for that vote: a round trip, or about a second if servers do not answer.
+  Task<> check();
+  WallTime stamp() const;
+  std::optional<WallTime> trusted() const;
+  void describe(Metrics& metrics) const;
+
+ private:
+  struct Witness {
+    std::string voter;  // its machine; its address in a cluster of one machine
+    Address address;
+  };
+  struct Poll {
+    ClockVote::Voters voters = ClockVote::Voters::kProcesses;
+    std::vector<Witness> witnesses = {};
+    std::map<std::string, Duration> answers = {};  // by voter
+    size_t open = 0;
+  };
+
+  bool in_force() const;
+  Duration own_offset() const;
+  WallTime time_at(Duration offset) const;
+  std::vector<Duration> readings(const Poll& poll) const;
+  Poll plan_poll() const;
+  Task<> keep_voting();
+  Task<> vote();
+  Task<> ask_enough(Nursery& calls, Poll& poll);
+  Task<> ask(Witness witness, Poll& poll);
+  Task<> load_count();
+  Task<> keep_saving_count();
+  Task<Result<rpc::Reply>> tell_time();
+  Task<Result<rpc::Reply>> accept_time();
+
+  Env& env_;
+  MetadataGroup& root_;
+  RaftPeers& peers_;
+  rpc::Client& client_;
+  ClockVote vote_;
+  std::optional<ClockVote::Offsets> offsets_;
+  Duration own_at_vote_{};
+  std::optional<size_t> alone_among_;  // servers in the map, if none of them answered
+  size_t votes_ = 0;
+  Instant next_vote_;
+  Event wanted_{env_};
+  Event answered_{env_};
+  Event voted_{env_};
+  Event count_changed_{env_};
+  Complaint complaint_{env_};
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,103 @@
+#include "nodes/metadata/state/memory_gauge.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/mutation.h"
+#include "core/env/telemetry.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr uint64_t kMemoryOfRowBytes = 8;  // beside its key and value
+// From here on the memory of removed rows is not counted on.
+constexpr uint64_t kMemoryExhaustedPercent = 95;
+// A measurement reads a few files of the kernel.
+constexpr Duration kMeasureScarceMemoryEvery = 20ms;
+constexpr Duration kMeasureAmpleMemoryEvery = 1s;
+constexpr uint64_t kAmpleMemoryBytes = uint64_t{2048} * limits::kMiB;
+constexpr Duration kMemoryReadingHoldsFor = 15s;
+
+MemoryPressure pressure_of_reading(const MemoryReading& reading) {
+  if (reading.limit_bytes == 0) return MemoryPressure::kNone;
+  const uint64_t percent = reading.needed_bytes * 100 / reading.limit_bytes;
+  if (percent >= limits::kMemoryFullPercent) return MemoryPressure::kFull;
+  return percent >= limits::kMemoryHighPercent ? MemoryPressure::kHigh : MemoryPressure::kNone;
+}
+
+}  // namespace
+
+MemoryGauge::MemoryGauge(Env& env, MetadataGroup& root, uint64_t limit_bytes,
+                         std::function<uint64_t()> table_bytes)
+    : env_(env),
+      self_(root.host().core().self()),
+      limit_bytes_(limit_bytes),
+      count_tables_(std::move(table_bytes)) {
+  root.gauges().memory = this;
+}
+
+uint64_t MemoryGauge::bytes_of(const metadata::Tables& tables) {
+  return tables.row_bytes() + kMemoryOfRowBytes * tables.rows().size();
+}
+
+// The allocator may keep the memory of removed rows, so resident memory alone would refuse growth
+// for ever. Where nothing is measured, the largest size of the tables stands for it.
+void MemoryGauge::measure() {
+  table_bytes_ = count_tables_();
+  table_bytes_peak_ = std::max(table_bytes_peak_, table_bytes_);
+  MemoryUse use = env_.telemetry() != nullptr ? env_.telemetry()->memory() : MemoryUse();
+  if (use.bytes == 0) use.bytes = table_bytes_peak_;
+  if (limit_bytes_ > 0 && (use.limit_bytes == 0 || limit_bytes_ < use.limit_bytes))
+    use.limit_bytes = limit_bytes_;
+  // Mutant M4322: removals give no memory back.
+  const bool exhausted = use.bytes >= use.limit_bytes / 100 * kMemoryExhaustedPercent;
+  const uint64_t reusable = exhausted || MUTANT("M4322") ? 0 : table_bytes_peak_ - table_bytes_;
+  own_ = {.resident_bytes = use.bytes,
+          .needed_bytes = std::max(use.bytes - std::min(reusable, use.bytes), table_bytes_),
+          .limit_bytes = use.limit_bytes};
+  const bool ample = use.limit_bytes == 0 || use.bytes + kAmpleMemoryBytes < use.limit_bytes;
+  next_measure_ = env_.now() + (ample ? kMeasureAmpleMemoryEvery : kMeasureScarceMemoryEvery);
+}
+
+MemoryReading MemoryGauge::own() {
+  if (env_.now() >= next_measure_) measure();
+  return own_;
+}
+
+// Since its answer the member has grown about as much as this server.
+MemoryReading MemoryGauge::of(const raft::Member& member) {
+  if (member == self_) return own();
+  const auto found = others_.find(member);
+  if (found == others_.end() || env_.now() - found->second.at > kMemoryReadingHoldsFor) return {};
+  MemoryReading reading = found->second.reading;
+  if (reading.resident_bytes + kAmpleMemoryBytes >= reading.limit_bytes)
+    table_bytes_ = count_tables_();
+  reading.needed_bytes += table_bytes_ - std::min(table_bytes_, found->second.own_table_bytes);
+  return reading;
+}
+
+void MemoryGauge::hear(const raft::Member& member, MemoryReading reading) {
+  std::erase_if(others_, [this](const auto& other) {
+    return env_.now() - other.second.at > kMemoryReadingHoldsFor;
+  });
+  table_bytes_ = count_tables_();
+  others_[member] = {reading, env_.now(), table_bytes_};
+}
+
+MemoryPressure MemoryGauge::pressure(const raft::Configuration& group) {
+  MemoryPressure most = pressure_of_reading(own());
+  // Mutant M4320: only the leader's own memory counts.
+  if (MUTANT("M4320")) return most;
+  for (const auto& [member, heard] : others_)
+    if (group.is_voter(member) || std::ranges::count(group.learners, member) > 0)
+      most = std::max(most, pressure_of_reading(of(member)));
+  return most;
+}
+
+void MemoryGauge::describe(Metrics& metrics) {
+  metrics.add("dogfs_memory_pressure", "1: no new inline files. 2: only reads and removals.",
+              static_cast<uint64_t>(pressure_of_reading(own())));
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,54 @@
+#pragma once
+// MemoryGauge: how near this metadata server, and the members of the groups that it leads, are to
+// their limits of memory (README.md). Owned by the metadata node; one thread.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+
+#include "nodes/metadata/state/metadata_group.h"
+
+namespace dogfs::nodes {
+
+struct MemoryReading {
+  uint64_t resident_bytes = 0;
+  uint64_t needed_bytes = 0;  // resident, less what removed rows have left for new rows
+  uint64_t limit_bytes = 0;   // 0: not known
+};
+
+class MemoryGauge {
+ public:
+  // Becomes the gauge of `root`. `table_bytes` sums bytes_of() over the server's groups.
+  MemoryGauge(Env& env, MetadataGroup& root, uint64_t limit_bytes,
+              std::function<uint64_t()> table_bytes);
+
+  // A lower bound of the memory that the rows take.
+  static uint64_t bytes_of(const metadata::Tables& tables);
+
+  MemoryReading own();
+  // Zeros for a member that was not heard lately.
+  MemoryReading of(const raft::Member& member);
+  void hear(const raft::Member& member, MemoryReading reading);
+  MemoryPressure pressure(const raft::Configuration& group);
+  void describe(Metrics& metrics);
+
+ private:
+  struct Heard {
+    MemoryReading reading;
+    Instant at;
+    uint64_t own_table_bytes = 0;  // at that time
+  };
+  void measure();
+
+  Env& env_;
+  const raft::Member self_;
+  const uint64_t limit_bytes_;
+  const std::function<uint64_t()> count_tables_;
+  uint64_t table_bytes_ = 0;
+  uint64_t table_bytes_peak_ = 0;
+  MemoryReading own_;
+  Instant next_measure_ = Instant::min();
+  std::map<raft::Member, Heard> others_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,46 @@
+#pragma once
+// MountClock: the time that a mount gives to written files. It is the machine's, unless that is
+// behind the dates of the cluster's answers: lifecycles would take such files for old. Owned by the
+// mount's parts; one thread.
+
+#include <optional>
+
+#include "core/base/mutation.h"
+#include "core/base/time.h"
+#include "core/env/env.h"
+
+namespace dogfs::mount {
+
+class MountClock {
+ public:
+  explicit MountClock(Env& env) : env_(env) {}
+
+  // The date of an answer that has just come. After an outage it may be old.
+  void hear(WallTime date, Instant asked) {
+    if (date == WallTime() || (env_.now() - asked > kTolerance && date < cluster_now())) return;
+    date_ = date;
+    heard_ = env_.now();
+  }
+
+  // Mutant M4312: a mount believes its own clock.
+  WallTime now() const {
+    const WallTime own = env_.wall_now();
+    if (!heard_ || MUTANT("M4312")) return own;
+    const Duration behind(cluster_now().nanoseconds - own.nanoseconds);
+    const Duration drift = (env_.now() - *heard_) / 100;
+    return behind > kTolerance + drift ? cluster_now() : own;
+  }
+
+ private:
+  static constexpr Duration kTolerance = 2s;
+
+  WallTime cluster_now() const {
+    return heard_ ? WallTime{date_.nanoseconds + (env_.now() - *heard_).count()} : WallTime();
+  }
+
+  Env& env_;
+  WallTime date_;
+  std::optional<Instant> heard_;
+};
+
+}  // namespace dogfs::mount
