@@ -6,20 +6,22 @@
 namespace dogfs::repair {
 namespace {
 
-constexpr size_t kRowsPerPage = 5000;  // some milliseconds
 constexpr size_t kOthersMax = 32;
 
 }  // namespace
 
-BlockId visit_blocks(const metadata::StateMachine& state, BlockId after, const VisitBlock& visit) {
+BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
+                     const metadata::RowBudget& budget, const VisitBlock& visit, BlockId last) {
+  if (after >= last) return {};
   const auto& all = state.tables().rows();
-  size_t rows = 0;
+  const BlockId first = after;
   size_t others = 0;  // one after the other that are of no block
   for (auto at = all.seek(metadata::key::block(BlockId(after.value + 1))); at.valid();) {
     const auto key = metadata::key::parse(at.key());
     CHECK(key.has_value(), "a row has a key that is none");
     const BlockId id(key->id);
-    if (++rows > kRowsPerPage && id != after) return after;
+    if (id > last) break;
+    if (!budget.left() && id != after && after != first) return after;
     after = id;
     if (key->tag == metadata::Tag::kBlock) {
       others = 0;

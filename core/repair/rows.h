@@ -6,6 +6,7 @@
 
 #include "core/base/ids.h"
 #include "core/namespace/state_machine.h"
+#include "core/namespace/store/row_budget.h"
 #include "core/namespace/store/schema.h"
 
 namespace dogfs::repair {
@@ -13,8 +14,11 @@ namespace dogfs::repair {
 using VisitBlock = std::function<void(BlockId block, const metadata::BlockRow& row)>;
 
 // Visits blocks behind `after`, in the order of their ids. Gives the last id that it came to, for
-// the next page; 0: there are no more.
-BlockId visit_blocks(const metadata::StateMachine& state, BlockId after, const VisitBlock& visit);
+// the next page; 0: there are no more up to `last`. Each call makes progress, even without a
+// budget.
+BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
+                     const metadata::RowBudget& budget, const VisitBlock& visit,
+                     BlockId last = BlockId(UINT64_MAX));
 
 // Whether this is the open block of a pack, and no file has bytes in it: its loss is none.
 bool is_unused_pack(const metadata::StateMachine& state, BlockId block,

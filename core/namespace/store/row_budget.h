@@ -18,6 +18,7 @@ class RowBudget {
 
   bool left() const { return *counter_ < end_; }
   void spend(uint64_t rows = 1) { *counter_ += rows; }
+  void end() { end_ = 0; }
 
  private:
   uint64_t* counter_;

@@ -17,7 +17,7 @@ using metadata::AppendTaskKind;
 using metadata::LocatedState;
 using placement::NodeState;
 
-constexpr size_t kPage = 256;
+constexpr size_t kOpenFilesPerTurn = 256;
 constexpr Duration kSealingAfter = 2s;     // whoever began may be at it
 constexpr Duration kSuspiciousAfter = 3s;  // with a replica that is suspect
 constexpr Duration kMoveOnAfter =
@@ -41,54 +41,116 @@ bool is_now_encrypted(const metadata::Tables& tables, metadata::FileHandle file)
   return false;
 }
 
-// The group of the block does not know where the file's name is. It finishes a seal that is begun.
-Task<> seal_for_other_groups(MetadataGroup& group) {
-  std::vector<metadata::BeginSeal> seals;
-  const metadata::Tables& tables = group.state().tables();
-  for (const auto& [file, directory] : tables.unsealed())
-    if (!tables.group().slots.contains(slot_of(file.file)) && is_now_encrypted(tables, file))
-      seals.push_back({file, tables.file(file)->extents.back().block});
-  for (const metadata::BeginSeal& seal : seals)
-    (void)co_await group.propose(seal);  // else at the next look
-}
-
 }  // namespace
 
-Task<> AppendTasks::turn(Term) {
-  look();
-  co_await seal_for_other_groups(group_);
+void AppendTasks::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
+  if (key.tag == metadata::Tag::kBlock && metadata::peek_append(value) && in_term())
+    changed_.insert(BlockId(key.id));
+  names_changed_ |=
+      key.tag == metadata::Tag::kDentry || (key.tag == metadata::Tag::kDirectory && sign < 0);
 }
 
-// Blocks that are gone, or converted, are forgotten with their tasks.
-void AppendTasks::look() {
-  std::map<BlockId, Watched> seen;
-  std::vector<AppendBlock> idle;
-  at_work_.clear();
-  for (BlockId after;;) {
-    const auto page = group_.state().append_blocks(after, kPage);
-    if (page.empty()) break;
-    after = page.back().block;
-    for (const AppendBlock& block : page) {
-      const auto known = watched_.find(block.block);
-      const bool same = known != watched_.end() && known->second.state == block.state;
-      Watched& watched = seen[block.block];
-      watched = same ? known->second : Watched{.state = block.state, .since = env_.now()};
-      if (!needs_work(block, watched)) continue;
-      if (is_given(watched)) {
-        ++at_work_[watched.given_to];
-      } else {
-        idle.push_back(block);
-      }
-    }
+// A block that has left the group is forgotten when its wait ends.
+void AppendTasks::rows_replaced() {
+  map_seen_.reset();
+  names_changed_ = true;
+  for (const auto& [node, blocks] : at_work_)
+    for (const BlockId block : blocks) changed_.insert(block);
+}
+
+Task<> AppendTasks::turn(Term) {
+  if (group_.state().tables().settings().importing) co_return;
+  const std::vector<metadata::BeginSeal> seals = find_newly_encrypted();
+  const MapVersion map = group_.state().cluster_map().version();
+  if (!swept_ && std::exchange(map_seen_, map) != map) swept_ = BlockId();
+  auto budget = group_.budget();
+  for (; budget.left(); budget.spend()) {
+    const BlockId block = next_to_look_at();
+    if (!block) break;
+    look_at(block);
   }
-  watched_ = std::move(seen);
-  for (const AppendBlock& block : idle) give(block, watched_[block.block]);
+  if (!budget.left()) continue_soon();
+  for (const metadata::BeginSeal& seal : seals) {
+    names_changed_ = true;  // the next pass tries again
+    (void)co_await group_.propose(seal);
+  }
+}
+
+// The group of a block does not know where the file's name is. It finishes a seal that is begun, so
+// the seals of other groups' files are returned.
+std::vector<metadata::BeginSeal> AppendTasks::find_newly_encrypted() {
+  std::vector<metadata::BeginSeal> seals;
+  if (!files_swept_ && std::exchange(names_changed_, false)) files_swept_.emplace();
+  if (!files_swept_) return seals;
+  const metadata::Tables& tables = group_.state().tables();
+  auto at = tables.unsealed().upper_bound(*files_swept_);
+  for (size_t i = 0; i < kOpenFilesPerTurn && at != tables.unsealed().end(); ++i, ++at) {
+    const metadata::FileHandle file = at->first;
+    files_swept_ = file;
+    if (!is_now_encrypted(tables, file)) continue;
+    const BlockId block = tables.file(file)->extents.back().block;
+    tables.owns(file.file) ? changed_.insert(block) : seals.push_back({file, block});
+  }
+  if (at == tables.unsealed().end()) files_swept_.reset();
+  return seals;
+}
+
+BlockId AppendTasks::next_to_look_at() {
+  if (!changed_.empty()) return changed_.take();
+  if (const auto due = looks_.take_due(env_.now())) return *due;
+  if (swept_) {
+    const std::set<BlockId>& all = group_.state().tables().appends();
+    if (const auto next = all.upper_bound(*swept_); next != all.end()) return swept_.emplace(*next);
+    swept_.reset();
+  }
+  for (auto& [node, backlog] : backlogs_) {
+    metadata::BlockSet& blocks = backlog.seals.empty() ? backlog.conversions : backlog.seals;
+    if (!blocks.empty() && takes_task(node)) return blocks.take();
+  }
+  return {};
+}
+
+// A block that is gone, or converted, is forgotten with its task.
+void AppendTasks::look_at(BlockId id) {
+  if (const auto known = watched_.find(id); known != watched_.end())
+    release(id, known->second.given_to);
+  looks_.erase(id);
+  if (!group_.state().tables().appends().contains(id)) {
+    watched_.erase(id);
+    return;
+  }
+  const AppendBlock block = group_.state().append_blocks(BlockId(id.value - 1), 1).at(0);
+  const auto [known, is_new] = watched_.try_emplace(id);
+  Watched& watched = known->second;
+  if (is_new || watched.state != block.state) watched = {.state = block.state, .since = env_.now()};
+  watched.next_look = env_.now() + kOpenAfter;
+  if (needs_work(block, watched)) {
+    const Duration patience =
+        kind_of(block) == AppendTaskKind::kSeal ? kSealAgainAfter : kConvertAgainAfter;
+    if (!watched.given_to || env_.now() >= watched.given_at + patience) give(block, watched);
+    if (watched.given_to && !has_come(watched.given_at + patience, watched))
+      at_work_[watched.given_to].insert(id);
+  }
+  looks_.set(id, watched.next_look);
+}
+
+void AppendTasks::release(BlockId block, NodeId worker) {
+  const auto busy = at_work_.find(worker);
+  if (busy == at_work_.end()) return;
+  busy->second.erase(block);
+  if (busy->second.empty()) at_work_.erase(busy);
+}
+
+bool AppendTasks::has_come(Instant when, Watched& watched) {
+  if (when <= env_.now()) return true;
+  watched.next_look = std::min(watched.next_look, when);
+  return false;
 }
 
 bool AppendTasks::needs_work(const AppendBlock& block, Watched& watched) {
   switch (block.state) {
     case LocatedState::kSealed: return true;
-    case LocatedState::kSealing: return env_.now() - watched.since >= kSealingAfter;
+    case LocatedState::kSealing: return has_come(watched.since + kSealingAfter, watched);
     case LocatedState::kAppending: return needs_sealing(block, watched);
   }
   return false;
@@ -98,17 +160,17 @@ bool AppendTasks::needs_work(const AppendBlock& block, Watched& watched) {
 bool AppendTasks::needs_sealing(const AppendBlock& block, Watched& watched) {
   if (block.damaged || could_be_wider(block)) return true;
   if (is_now_encrypted(group_.state().tables(), block.file)) return true;
+  if (group_.state().tables().block(block.block)->converts_to) return true;
   NodeState worst = NodeState::kLive;
   for (const auto& shard : block.shards) worst = std::max(worst, state_of(shard.node));
   if (worst > NodeState::kSuspect) return true;
   if (worst == NodeState::kLive) watched.suspicious.reset();
   if (worst == NodeState::kSuspect) {
     if (!watched.suspicious) watched.suspicious = env_.now();
-    if (env_.now() - *watched.suspicious >= kSuspiciousAfter) return true;
+    if (has_come(*watched.suspicious + kSuspiciousAfter, watched)) return true;
   }
-  const Duration open = env_.now() - watched.since;
-  if (open >= kMoveOnAfter && could_be_quicker(block)) return true;
-  return open >= kOpenAfter || (block.activation == 0 && open >= kUnusedAfter);
+  if (has_come(watched.since + kMoveOnAfter, watched) && could_be_quicker(block)) return true;
+  return has_come(watched.since + (block.activation == 0 ? kUnusedAfter : kOpenAfter), watched);
 }
 
 // It was opened while servers were away or full, and they are back.
@@ -142,14 +204,20 @@ bool AppendTasks::is_slow(NodeId node) const {
   return known != nullptr && known->slow != placement::Slowness::kNone;
 }
 
-bool AppendTasks::is_given(const Watched& watched) const {
-  const bool seal = watched.task.kind == AppendTaskKind::kSeal;
-  const Duration patience = seal ? kSealAgainAfter : kConvertAgainAfter;
-  return watched.given_to && env_.now() - watched.given_at < patience;
+bool AppendTasks::takes_task(NodeId node) const {
+  const NodeState state = state_of(node);
+  const auto busy = at_work_.find(node);
+  return (state == NodeState::kLive || state == NodeState::kDraining) &&
+         (busy == at_work_.end() || busy->second.size() < kTasksPerServer);
 }
 
 void AppendTasks::give(const AppendBlock& block, Watched& watched) {
   const NodeId node = chosen(block, watched.given_to);
+  for (const auto& shard : block.shards) {
+    Backlog& backlog = backlogs_[shard.node];
+    auto& blocks = kind_of(block) == AppendTaskKind::kSeal ? backlog.seals : backlog.conversions;
+    node ? void(blocks.erase(block.block)) : blocks.insert(block.block);
+  }
   if (!node) return;
   watched.given_to = node;
   watched.given_at = env_.now();
@@ -158,7 +226,6 @@ void AppendTasks::give(const AppendBlock& block, Watched& watched) {
                   .block = block.block,
                   .generation = block.generation,
                   .kind = kind_of(block)};
-  ++at_work_[node];
 }
 
 // The live replica with the least to do, another one than before and a quick one if there is any.
@@ -166,12 +233,11 @@ NodeId AppendTasks::chosen(const AppendBlock& block, NodeId before) const {
   NodeId best;
   std::tuple<bool, bool, size_t> least;
   for (const auto& shard : block.shards) {
-    const NodeState state = state_of(shard.node);
-    if (state != NodeState::kLive && state != NodeState::kDraining) continue;
+    if (!takes_task(shard.node)) continue;
     const auto found = at_work_.find(shard.node);
-    const size_t busy = found == at_work_.end() ? 0 : found->second;
+    const size_t busy = found == at_work_.end() ? 0 : found->second.size();
     const std::tuple load{shard.node == before, is_slow(shard.node), busy};
-    if (busy >= kTasksPerServer || (best && load >= least)) continue;
+    if (best && load >= least) continue;
     best = shard.node;
     least = load;
   }
@@ -186,8 +252,9 @@ NodeState AppendTasks::state_of(NodeId node) const {
 std::vector<AppendTask> AppendTasks::take(NodeId node) {
   std::vector<AppendTask> tasks;
   if (!in_term() || !at_work_.contains(node)) return tasks;
-  for (auto& [block, watched] : watched_) {
-    if (watched.given_to != node || watched.taken) continue;
+  for (const BlockId block : at_work_.at(node)) {
+    Watched& watched = watched_.at(block);
+    if (watched.taken) continue;
     watched.taken = true;
     tasks.push_back(watched.task);
   }

@@ -8,10 +8,19 @@
 #include "core/env/hold_up.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/adoption.h"
+#include "core/placement/reserve.h"
 
 namespace dogfs::nodes {
 namespace {
-constexpr size_t kPage = 256;
+constexpr Duration kLookAtGarbageEvery = 1s;
+constexpr size_t kOrdersPerEntry = 512;
+// Every replica applies the entries of a mass removal between those of clients. So the loop rests
+// for each name or block, and longer while the log is slow.
+constexpr Duration kRestPerRemoved = 100us;
+constexpr int64_t kRemovedPerCommitOfRest = 256;
+constexpr Duration kLeastDeletionRest = 1ms;
+constexpr Duration kRestAfterGarbageBudget = 10ms;
+constexpr Duration kLeastReservation = 20s;
 constexpr Duration kShortGrace = 5s;  // of what was removed, when disks are full
 // The cluster's clock says of an age up to so much more than is true.
 constexpr Duration kClockError = 1min;
@@ -34,141 +43,122 @@ bool awaits_adoption(const metadata::Tables& tables, BlockId block, Generation g
              tables, {.block = block, .generation = generation, .placement = {}, .node = {}});
 }
 
-// No further conversion of the block begins until an abandoned conversion is deleted.
-bool holds_up_conversion(const metadata::Tables& tables, BlockId block) {
-  const auto row = tables.block(block);
-  return row && row->has_log() && row->append->former.size() >= limits::kFormerGenerationsMax;
-}
-
-// A dead server confirms no deletion, and does not count as gone while the block needs it. So the
-// block would wait for ever. A server that dies during its drain keeps that state. Should the
-// server return, its report shows these shards as orphans. Mutant M365: the block waits.
-bool cannot_wait_for(const metadata::StateMachine& state, BlockId block, NodeId node) {
-  const placement::NodeState known = state.cluster_map().find(node)->state;
-  return (known == placement::NodeState::kDead || known == placement::NodeState::kDraining) &&
-         holds_up_conversion(state.tables(), block) && !state.tables().block(block)->is_garbage() &&
-         !MUTANT("M365");
+placement::NodeState state_of_holder(const placement::ClusterMap& map, NodeId node) {
+  const placement::Node* known = map.find(node);
+  return known == nullptr ? placement::NodeState::kGone : known->state;
 }
 
 }  // namespace
 
+bool Deletion::is_active() const {
+  return in_term() && !group_.state().tables().settings().importing;
+}
+
+void Deletion::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
+  if (key.tag != metadata::Tag::kBlock || sign < 0 || !in_term()) return;
+  if (metadata::peek_block_state(value) == metadata::BlockState::kGarbage ||
+      metadata::peek_append(value))
+    changed_.insert(BlockId(key.id));
+}
+
 Task<> Deletion::turn(Term) {
-  co_await take_trees_apart();
-  co_await move_old_versions();
-  co_await order_what_is_due();
+  rest_owed_ = kLeastDeletionRest;
+  has_more_ = false;
+  if (is_active()) co_await take_removal_step();
+  if (is_active()) queue_new_garbage();
+  if (is_active()) co_await order_what_is_due();
+  if (is_active()) {
+    auto lost = shards_of_gone_server();
+    if (!lost) lost = shards_that_hold_up();
+    const size_t count = lost ? lost->shards.size() : 0;
+    if (lost && co_await propose(*std::move(lost), count)) has_more_ = true;
+  }
+  pause_ = has_more_ ? std::min(rest_owed_, kLookAtGarbageEvery) : kLookAtGarbageEvery;
 }
 
-Task<> Deletion::take_trees_apart() {
-  while (in_term() && group_.state().removal_pending()) {
-    auto step = co_await group_.propose(metadata::RemoveStep{options_.step_entries});
-    // A step that did nothing waits for other groups. The next look tries again.
+// `entries`: the size of the operation, unless its answer tells it.
+Task<Result<metadata::Reply>> Deletion::propose(metadata::Operation operation, size_t entries) {
+  const Instant begun = env_.now();
+  auto done = co_await group_.propose(std::move(operation));
+  if (!done) env_.log().debug("deletion: {}", done.error());
+  if (const auto* step = done ? std::get_if<metadata::StepTaken>(&*done) : nullptr)
+    entries = step->entries;
+  rest_owed_ += static_cast<int64_t>(entries) *
+                std::max(kRestPerRemoved, (env_.now() - begun) / kRemovedPerCommitOfRest);
+  co_return done;
+}
+
+Task<> Deletion::take_removal_step() {
+  if (env_.now() < next_removal_) co_return;
+  bool advanced = false;
+  if (group_.state().removal_pending()) {
+    const auto step = co_await propose(metadata::RemoveStep{options_.step_entries}, 0);
     const auto* taken = step ? std::get_if<metadata::StepTaken>(&*step) : nullptr;
-    if (taken == nullptr || taken->entries == 0) co_return;
+    advanced = taken != nullptr && taken->entries > 0;
   }
+  if (in_term() && group_.state().old_versions_pending() &&
+      co_await propose(metadata::MoveVersions{options_.step_entries}, 0))
+    advanced = true;
+  // A step that did nothing waits for other groups.
+  if (!advanced) next_removal_ = env_.now() + kLookAtGarbageEvery / 2;
+  has_more_ |= advanced;
 }
 
-// For a while, so that garbage does not wait for the end of a long migration.
-Task<> Deletion::move_old_versions() {
-  const Instant end = env_.now() + 5s;
-  while (in_term() && group_.state().old_versions_pending() && env_.now() < end) {
-    if (!co_await group_.propose(metadata::MoveVersions{options_.step_entries})) co_return;
-  }
-}
-
-// What one look finds.
-struct Deletion::Found {
-  std::map<metadata::FormerName, Instant> waiting;
-  std::map<NodeId, std::vector<Order>> orders;
-  std::map<NodeId, std::vector<metadata::DeletedShard>> lost;  // with their servers
-  std::map<NodeId, proto::FreeingReport> freeing;
-};
-
-Task<> Deletion::order_what_is_due() {
-  Found found;
-  co_await find_garbage(found);
-  co_await find_formers(found);
-  first_seen_ = std::move(found.waiting);
-  orders_ = std::move(found.orders);
-  freeing_ = std::move(found.freeing);
-  for (auto& [node, shards] : found.lost) {
-    shards.resize(std::min(shards.size(), limits::kDeletionsPerHeartbeatMax));
-    auto recorded = co_await group_.propose(metadata::AckDeleted{node, std::move(shards)});
-    if (!recorded) env_.log().debug("shards of lost node {}: {}", node, recorded.error());
-  }
-}
-
-Task<> Deletion::find_garbage(Found& found) {
-  for (BlockId after;;) {
-    const auto page = group_.state().garbage(after, kPage);
-    if (page.empty()) break;
-    after = page.back().block;
-    metadata::OrderDeletion due;
-    for (const auto& block : page) {
-      if (block.ordered) {
-        sort_out(block.block, block.shards, found);
-      } else if (is_due({.name = {.block = block.block, .generation = {}},
-                         .clock = block.clock,
-                         .grace = grace_of(block),
-                         .shards = block.shards},
-                        found)) {
-        due.blocks.push_back(block.block);
-      }
+void Deletion::queue_new_garbage() {
+  // Mutant M4001: all garbage is read again and again.
+  if (!swept_ && !garbage().waiting().empty() && MUTANT("M4001")) swept_ = BlockId();
+  // Mutant M4002: a new leader knows only the garbage of its own term.
+  if (swept_ && !garbage().waiting().empty() && MUTANT("M4002")) swept_.reset();
+  for (auto budget = group_.budget(); swept_ || !changed_.empty(); budget.spend()) {
+    // Mutant M4000: one turn reads all new garbage.
+    if (!budget.left() && !MUTANT("M4000")) {
+      has_more_ = true;
+      rest_owed_ += kRestAfterGarbageBudget;
+      return;
     }
-    co_await propose(std::move(due));
+    BlockId block = changed_.take();
+    if (!block) swept_ = block = garbage().waiting().next(*swept_);
+    if (!block) swept_.reset();
+    for (const Waiting& waiting : waiting_in(block)) queue(waiting, known_since(waiting));
   }
 }
 
-Task<> Deletion::find_formers(Found& found) {
-  for (BlockId after;;) {
-    const auto page = group_.state().formers(after, kPage / (limits::kFormerGenerationsMax + 1));
-    if (page.empty()) break;
-    after = page.back().name.block;
-    metadata::OrderDeletion due;
-    for (const auto& former : page) {
-      if (former.ordered) {
-        sort_out(former.name.block, former.shards, found);
-      } else if (!awaits_adoption(group_.state().tables(), former.name.block,
-                                  former.name.generation) &&
-                 is_due({.name = former.name,
-                         .clock = former.clock,
-                         .grace = grace_of(former.name),
-                         .shards = former.shards},
-                        found)) {
-        due.former.push_back(former.name);
-      }
+std::vector<Deletion::Waiting> Deletion::waiting_in(BlockId block) const {
+  std::vector<Waiting> all;
+  if (!garbage().waiting().contains(block)) return all;
+  const metadata::StateMachine& state = group_.state();
+  const BlockId before(block.value - 1);
+  if (!state.tables().formers().contains(block)) {
+    for (metadata::GarbageBlock& found : state.garbage(before, 1)) {
+      Grace grace = Grace::kFull;
+      if (found.waste == metadata::Waste::kUnread) grace = Grace::kNone;
+      if (found.waste == metadata::Waste::kRemoved) grace = Grace::kByRoom;
+      if (found.waste == metadata::Waste::kReserved) grace = Grace::kReservation;
+      all.push_back({{found.block, {}}, found.clock, grace, std::move(found.shards)});
     }
-    co_await propose(std::move(due));
+    return all;
   }
+  for (metadata::FormerBlock& former : state.formers(before, 1)) {
+    if (former.ordered || awaits_adoption(state.tables(), block, former.name.generation)) continue;
+    // Nobody has read an abandoned conversion. It gets no grace once it stands in the way of the
+    // next attempt, which a log that lacks a replica may wait for.
+    const Grace grace = garbage().held_up().contains(block) ? Grace::kNone : Grace::kByRoom;
+    all.push_back({former.name, former.clock, grace, std::move(former.shards)});
+  }
+  return all;
 }
 
-// To chunk servers that are there, an order; of those that are gone, an end. No generation that is
-// ordered deleted ever comes back, so whatever put its shards there, they go.
-void Deletion::sort_out(BlockId block, const std::vector<metadata::GarbageShard>& shards,
-                        Found& found) const {
-  const bool named =
-      group_.state().settings().cluster_version >= metadata::kGenerationsDeletedVersion;
-  for (const auto& shard : shards) {
-    if (is_gone(shard.node) || (named && cannot_wait_for(group_.state(), block, shard.node))) {
-      found.lost[shard.node].push_back({.block = block,
-                                        .index = shard.index,
-                                        .generation = named ? shard.generation : Generation(0)});
-    } else {
-      found.orders[shard.node].push_back({block, shard.index, shard.generation, kAnyPlacement});
-      found.freeing[shard.node].ordered_bytes += shard.bytes;
-    }
-  }
-}
-
-bool Deletion::is_due(const Waiting& waiting, Found& found) const {
-  const auto seen = first_seen_.find(waiting.name);
-  const Instant since = seen == first_seen_.end() ? known_since(waiting) : seen->second;
-  found.waiting.emplace(waiting.name, since);
-  const Duration left = waiting.grace - (env_.now() - since);
-  if (left <= Duration(0)) return true;
-  const auto seconds = static_cast<uint64_t>(std::chrono::ceil<std::chrono::seconds>(left).count());
-  for (const auto& shard : waiting.shards)
-    found.freeing[shard.node].add_waiting(shard.bytes, seconds);
-  return false;
+void Deletion::queue(const Waiting& waiting, Instant since) {
+  if (waiting.grace != Grace::kNone) since = std::chrono::ceil<std::chrono::seconds>(since);
+  const auto add_for = [&](NodeId node) {
+    Batch& batch = queues_[{node, waiting.grace}][since];
+    if (waiting.name.generation)
+      batch.formers.insert(waiting.name);
+    else
+      batch.garbage.insert(waiting.name.block);
+  };
+  if (waiting.grace == Grace::kNone || waiting.shards.empty()) return add_for({});
+  for (const metadata::GarbageShard& shard : waiting.shards) add_for(shard.node);
 }
 
 // What this leader has just seen others may have counted for a while.
@@ -179,18 +169,14 @@ Instant Deletion::known_since(const Waiting& waiting) const {
   return env_.now() - std::max(Duration(0), counted - kClockError);
 }
 
-Duration Deletion::grace_of(const metadata::GarbageBlock& block) const {
-  if (block.waste == metadata::Waste::kUnread) return Duration(0);
-  if (block.waste != metadata::Waste::kRemoved) return options_.grace;
-  int64_t free = 100;
-  for (const auto& shard : block.shards) free = std::min(free, free_percent(shard.node));
-  return shortened(options_.grace, kShortGrace, free);
-}
-
-// Nobody has read an abandoned conversion. It gets no grace once it stands in the way of the next
-// attempt, which may be what a log that lacks a replica waits for.
-Duration Deletion::grace_of(const metadata::FormerName& name) const {
-  return holds_up_conversion(group_.state().tables(), name.block) ? Duration(0) : options_.grace;
+Duration Deletion::grace_in(const QueueName& queue) const {
+  switch (queue.second) {
+    case Grace::kNone: return {};
+    case Grace::kByRoom: return shortened(options_.grace, kShortGrace, free_percent(queue.first));
+    case Grace::kReservation: return std::max(options_.grace, kLeastReservation);
+    case Grace::kFull: break;
+  }
+  return options_.grace;
 }
 
 // Of servers that are not heard nothing is known, and nothing would be freed there now.
@@ -199,32 +185,131 @@ int64_t Deletion::free_percent(NodeId node) const {
   const bool heard = known != nullptr && (known->state == placement::NodeState::kLive ||
                                           known->state == placement::NodeState::kDraining);
   if (!heard || known->capacity_bytes < 100) return 100;
-  const uint64_t percent = known->free_bytes() / (known->capacity_bytes / 100);
+  const uint64_t percent =
+      placement::free_for(*known, placement::RoomUse::kNewData) / (known->capacity_bytes / 100);
   return static_cast<int64_t>(std::min<uint64_t>(100, percent));
 }
 
-proto::FreeingReport Deletion::freeing(NodeId node) const {
-  const auto found = freeing_.find(node);
-  return found == freeing_.end() || !in_term() ? proto::FreeingReport() : found->second;
+// A name in a queue may be ordered already. A reserved block may be in use by now, or garbage of
+// another kind.
+std::map<metadata::FormerName, Deletion::Waiting> Deletion::take_due() {
+  std::map<metadata::FormerName, Waiting> due;
+  auto budget = group_.budget();
+  for (auto& [queue, batches] : queues_) {
+    const Instant latest = env_.now() - grace_in(queue);
+    for (; !batches.empty() && batches.begin()->first <= latest; budget.spend()) {
+      if (!budget.left() || due.size() == kOrdersPerEntry) {
+        has_more_ = true;
+        return due;
+      }
+      Batch& batch = batches.begin()->second;
+      const metadata::FormerName name = batch.formers.empty()
+                                            ? metadata::FormerName{batch.garbage.take(), {}}
+                                            : batch.formers.extract(batch.formers.begin()).value();
+      if (batch.garbage.empty() && batch.formers.empty()) batches.erase(batches.begin());
+      if (due.contains(name)) continue;
+      for (Waiting& waiting : waiting_in(name.block))
+        if (waiting.name == name && waiting.grace == queue.second)
+          due.emplace(name, std::move(waiting));
+    }
+  }
+  return due;
 }
 
-Task<> Deletion::propose(metadata::OrderDeletion due) {
-  if (due.blocks.empty() && due.former.empty()) co_return;
+Task<> Deletion::order_what_is_due() {
+  const auto due = take_due();
+  std::erase_if(queues_, [](const auto& queue) { return queue.second.empty(); });
+  if (due.empty()) co_return;
+  metadata::OrderDeletion order;
+  for (const auto& [name, waiting] : due)
+    name.generation ? order.former.push_back(name) : order.blocks.push_back(name.block);
   while (env_.buggify(kLeaderHeldUp)) co_await env_.sleep(kHoldUpStep);
-  auto ordered = co_await group_.propose(std::move(due));
-  if (!ordered) env_.log().debug("order deletion: {}", ordered.error());
+  (void)co_await propose(std::move(order), due.size());
+  // The entry may have failed, or passed over a block.
+  for (const auto& [name, waiting] : due)
+    if (garbage().waiting().contains(name.block))
+      queue(waiting, env_.now() + kLookAtGarbageEvery - grace_in({{}, waiting.grace}));
 }
 
-bool Deletion::is_gone(NodeId node) const {
-  const placement::Node* known = group_.state().cluster_map().find(node);
-  return known == nullptr || known->state == placement::NodeState::kGone;
+// A server that is gone confirms nothing, so the leader does so in its place.
+std::optional<metadata::AckDeleted> Deletion::shards_of_gone_server() const {
+  const bool named =
+      group_.state().settings().cluster_version >= metadata::kGenerationsDeletedVersion;
+  for (const auto& [node, server] : garbage().servers()) {
+    if (server.ordered.empty() ||
+        state_of_holder(group_.state().cluster_map(), node) != placement::NodeState::kGone)
+      continue;
+    metadata::AckDeleted lost{node, {}};
+    for (const Order& order : orders_for(node, limits::kDeletionsPerHeartbeatMax))
+      lost.shards.push_back({order.block, order.shard, named ? order.generation : Generation()});
+    return lost;
+  }
+  return std::nullopt;
 }
 
+// A dead server confirms no deletion, and does not count as gone while a block needs it. So a block
+// whose conversion waits for that deletion would wait for ever. A server that dies during its drain
+// keeps that state. Should the server return, its report shows these shards as orphans.
+std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
+  const metadata::StateMachine& state = group_.state();
+  if (state.settings().cluster_version < metadata::kGenerationsDeletedVersion) return std::nullopt;
+  for (const auto budget = group_.budget(); budget.left();) {
+    const BlockId block = garbage().held_up().next(held_up_seen_);
+    held_up_seen_ = block;
+    if (!block) break;
+    for (const auto& shard : metadata::ordered_shards(*state.tables().block(block))) {
+      const placement::NodeState holder = state_of_holder(state.cluster_map(), shard.node);
+      // Mutant M365: the block waits.
+      if ((holder == placement::NodeState::kDead || holder == placement::NodeState::kDraining) &&
+          !MUTANT("M365"))
+        return metadata::AckDeleted{shard.node, {{block, shard.index, shard.generation}}};
+    }
+  }
+  return std::nullopt;
+}
+
+proto::FreeingReport Deletion::freeing(NodeId node) const {
+  const auto server = garbage().servers().find(node);
+  if (server == garbage().servers().end() || !is_active()) return {};
+  proto::FreeingReport report{.waiting_bytes = server->second.waiting_bytes,
+                              .ordered_bytes = server->second.ordered_bytes};
+  if (report.waiting_bytes == 0) return report;
+  std::vector<Duration> ends;
+  for (auto at = queues_.lower_bound({node, Grace::kNone});
+       at != queues_.end() && at->first.first == node; ++at)
+    for (const Instant since : {at->second.begin()->first, at->second.rbegin()->first})
+      ends.push_back(std::min(since, env_.now()) + grace_in(at->first) - env_.now());
+  if (ends.empty()) ends.push_back(grace_in({node, Grace::kByRoom}));  // not in a queue yet
+  const auto seconds = [](Duration left) {
+    return static_cast<uint64_t>(
+        std::chrono::ceil<std::chrono::seconds>(std::max<Duration>(left, 1s)).count());
+  };
+  report.next_seconds = seconds(std::ranges::min(ends));
+  report.last_seconds = seconds(std::ranges::max(ends));
+  return report;
+}
+
+bool Deletion::has_orders() const {
+  return is_active() && std::ranges::any_of(garbage().servers(), [](const auto& server) {
+           return !server.second.ordered.empty();
+         });
+}
+
+bool Deletion::has_orders_for(NodeId node) const {
+  const auto server = garbage().servers().find(node);
+  return is_active() && server != garbage().servers().end() && !server->second.ordered.empty();
+}
+
+// No generation that is ordered deleted ever comes back, so its shards go whatever placed them.
 std::vector<Deletion::Order> Deletion::orders_for(NodeId node, size_t limit) const {
-  const auto found = orders_.find(node);
-  if (found == orders_.end() || !in_term()) return {};
-  const auto& orders = found->second;
-  return {orders.begin(), orders.begin() + static_cast<ptrdiff_t>(std::min(limit, orders.size()))};
+  std::vector<Order> orders;
+  if (!has_orders_for(node)) return orders;
+  const metadata::BlockSet& blocks = garbage().servers().at(node).ordered;
+  for (BlockId block = blocks.next({}); block && orders.size() < limit; block = blocks.next(block))
+    for (const auto& shard : metadata::ordered_shards(*group_.state().tables().block(block)))
+      if (shard.node == node && orders.size() < limit)
+        orders.push_back({block, shard.index, shard.generation, kAnyPlacement});
+  return orders;
 }
 
 }  // namespace dogfs::nodes

@@ -5,14 +5,17 @@
 // the replies to their heartbeats until they confirm. A chunk server never deletes on anything
 // else. Owned by the metadata node.
 //
-// The grace is for readers in flight and for exports of a moment ago, which look for what was moved
-// where it was. So what nobody could ever read has none; what was removed has less of it the less
-// space its servers have; what compaction and conversions leave behind always has all of it. A new
-// leader goes on counting from what the cluster's clock says (trash.h).
+// The grace is for readers in flight and for exports of a moment ago; README.md has its lengths. A
+// new leader goes on counting from the cluster's clock (trash.h). The leader reads a block when it
+// becomes garbage and when its grace ends, and not in between.
 
 #include <map>
+#include <optional>
+#include <set>
+#include <utility>
 #include <vector>
 
+#include "core/namespace/store/block_set.h"
 #include "core/proto/cluster_codec.h"
 #include "nodes/metadata/leader/leader_loop.h"
 
@@ -25,6 +28,25 @@ struct DeletionOptions {
 
 class DeletionTerm {
  protected:
+  enum class Grace : uint8_t { kNone, kByRoom, kFull, kReservation };
+  // The garbage and the former generations that began to wait in one second.
+  struct Batch {
+    metadata::BlockSet garbage;
+    std::set<metadata::FormerName> formers;
+  };
+  // A block waits in a queue of each server that has a shard. The first end of a grace counts, so
+  // a disk that fills up shortens the waits that have begun.
+  using QueueName = std::pair<NodeId, Grace>;
+
+  std::map<QueueName, std::map<Instant, Batch>> queues_;
+  metadata::BlockSet changed_;
+  std::optional<BlockId> swept_ = BlockId();  // through the garbage from before this term
+  BlockId held_up_seen_;
+  Instant next_removal_{};
+};
+
+class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower {
+ public:
   struct Order {
     BlockId block;
     uint32_t shard = 0;
@@ -32,55 +54,51 @@ class DeletionTerm {
     PlacementVersion placement_version;
   };
 
-  // Since when generations of blocks (0: garbage, all of it) that are not ordered yet wait, as far
-  // as is known for sure.
-  std::map<metadata::FormerName, Instant> first_seen_;
-  std::map<NodeId, std::vector<Order>> orders_;
-  std::map<NodeId, proto::FreeingReport> freeing_;
-};
-
-class Deletion final : public LeaderLoopWith<DeletionTerm> {
- public:
-  using DeletionTerm::Order;
-
   Deletion(Env& env, DeletionOptions options, MetadataGroup& group)
-      : LeaderLoopWith(env, group), options_(options) {}
+      : LeaderLoopWith(env, group), RowFollower(group), options_(options) {}
 
   // Committed orders for one chunk server, at most `limit`. Only the leader gives any.
   std::vector<Order> orders_for(NodeId node, size_t limit) const;
-  bool has_orders() const { return in_term() && !orders_.empty(); }
-  // Something waits out its grace, as this leader has seen it.
-  bool waiting() const { return in_term() && !first_seen_.empty(); }
-  // What is to leave the disks of that server, as of the last look.
+  bool has_orders() const;
+  bool has_orders_for(NodeId node) const;
+  // Something waits out its grace.
+  bool waiting() const { return is_active() && !garbage().waiting().empty(); }
+  // The bytes that are to leave the disks of that server.
   proto::FreeingReport freeing(NodeId node) const;
 
  private:
-  Task<> turn(Term term) override;
-  Duration pause() const override { return 1s; }
-  Task<> take_trees_apart();
-  Task<> move_old_versions();
-  Task<> order_what_is_due();
-  struct Found;
-  Task<> find_garbage(Found& found);
-  Task<> find_formers(Found& found);
-  void sort_out(BlockId block, const std::vector<metadata::GarbageShard>& shards,
-                Found& found) const;
-  // One that is not ordered yet.
+  // A generation of a block (0: all of it) whose deletion is not ordered yet.
   struct Waiting {
     metadata::FormerName name;
     std::optional<uint64_t> clock;
-    Duration grace{};
-    const std::vector<metadata::GarbageShard>& shards;
+    Grace grace = Grace::kFull;
+    std::vector<metadata::GarbageShard> shards;
   };
-  bool is_due(const Waiting& waiting, Found& found) const;
+
+  void row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) override;
+  void rows_replaced() override { swept_ = BlockId(); }
+  Task<> turn(Term term) override;
+  Duration pause() const override { return pause_; }
+  bool is_active() const;
+  const metadata::GarbageIndex& garbage() const { return group_.state().tables().garbage(); }
+  Task<Result<metadata::Reply>> propose(metadata::Operation operation, size_t entries);
+  Task<> take_removal_step();
+  void queue_new_garbage();
+  std::vector<Waiting> waiting_in(BlockId block) const;
+  void queue(const Waiting& waiting, Instant since);
   Instant known_since(const Waiting& waiting) const;
-  Duration grace_of(const metadata::FormerName& name) const;
-  Duration grace_of(const metadata::GarbageBlock& block) const;
+  Duration grace_in(const QueueName& queue) const;
   int64_t free_percent(NodeId node) const;
-  Task<> propose(metadata::OrderDeletion due);
-  bool is_gone(NodeId node) const;
+  std::map<metadata::FormerName, Waiting> take_due();
+  Task<> order_what_is_due();
+  std::optional<metadata::AckDeleted> shards_of_gone_server() const;
+  std::optional<metadata::AckDeleted> shards_that_hold_up();
 
   const DeletionOptions options_;
+  // Both of the turn under way.
+  Duration rest_owed_{};
+  bool has_more_ = false;
+  Duration pause_{};
 };
 
 }  // namespace dogfs::nodes

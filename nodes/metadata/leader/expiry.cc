@@ -6,8 +6,23 @@
 namespace dogfs::nodes {
 namespace {
 
-// How many sessions or uploads one page of a look covers.
-constexpr size_t kPage = 256;
+constexpr size_t kExpiriesPerTurn = 256;        // of each kind; each takes a log entry
+constexpr size_t kChangedFilesMax = 1'000'000;  // beyond that, a new pass finds the files
+
+// Goes on with a pass over the keys of a set or a map.
+template <class Id, class Rows, class Visit>
+void sweep_keys(const Rows& rows, std::optional<Id>& swept, metadata::RowBudget& budget,
+                const Visit& visit) {
+  for (; swept && budget.left(); budget.spend()) {
+    const auto next = rows.upper_bound(*swept);
+    if (next == rows.end()) return swept.reset();
+    if constexpr (requires { next->first; })
+      swept = next->first;
+    else
+      swept = *next;
+    visit(*swept);
+  }
+}
 
 // The upload that an operation shows to be alive, if it is about one.
 std::optional<metadata::FileHandle> upload_of(const metadata::Operation& operation) {
@@ -30,22 +45,69 @@ Instant Expiry::now() const {
 }
 
 void Expiry::heard(const metadata::Command& command) {
-  if (command.client) clients_[command.client] = now();
-  if (const auto file = upload_of(command.operation)) uploads_[*file] = now();
+  if (command.client) clients_.note(command.client, now()) = now();
+  if (const auto file = upload_of(command.operation)) uploads_.note(*file, now()) = now();
   const auto* renewal = std::get_if<metadata::RenewClaims>(&command.operation);
   if (renewal == nullptr) return;
   const auto& known = group_.state().tables().uploads();
   for (const metadata::FileHandle claim : renewal->claims)
     if (const auto found = known.find(claim);
         found != known.end() && found->second.client == command.client)
-      uploads_[claim] = now();
+      uploads_.note(claim, now()) = now();
+}
+
+void Expiry::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
+  if (sign < 0 || !in_term()) return;
+  if (key.tag == metadata::Tag::kSession && !metadata::key::request_of(key.tail))
+    clients_.note(metadata::key::client_of(key.tail), now());
+  if (key.tag != metadata::Tag::kFile) return;
+  const metadata::FileHandle file{InodeId(key.id), metadata::key::file_of(key.tail)};
+  if (metadata::peek_file_state(value) == metadata::FileState::kUpload)
+    uploads_.note(file, now());
+  else if (changed_files_.size() < kChangedFilesMax)
+    changed_files_.push_back(file);
+  else
+    lingering_.swept = unfinished_.swept = metadata::FileHandle();
+}
+
+void Expiry::rows_replaced() {
+  clients_.swept = ClientId();
+  uploads_.swept = lingering_.swept = unfinished_.swept = metadata::FileHandle();
+}
+
+template <class Id, class Row, class Silence>
+std::map<Id, Instant> Expiry::find_silent(Signs<Id>& signs, const std::map<Id, Row>& rows,
+                                          const Silence& allowed) {
+  auto budget = group_.budget();
+  sweep_keys(rows, signs.swept, budget, [&](Id id) { signs.note(id, now()); });
+  std::map<Id, Instant> silent;
+  for (; budget.left() && silent.size() < kExpiriesPerTurn; budget.spend()) {
+    auto id = signs.looks.take_due(now());
+    if (!id && signs.fresh.empty()) return silent;
+    if (!id) {
+      id = signs.fresh.front();
+      signs.fresh.pop_front();
+    }
+    const auto row = rows.find(*id);
+    if (row == rows.end()) {
+      signs.last.erase(*id);
+      continue;
+    }
+    const Instant heard = signs.last.at(*id);
+    const Instant end = heard + allowed(row->second);
+    if (end <= now()) silent.emplace(*id, heard);
+    signs.looks.set(*id, end <= now() ? now() + pause() : end);
+  }
+  continue_soon();
+  return silent;
 }
 
 template <class Id>
-MetadataGroup::Premise Expiry::still_silent(Term term, const std::map<Id, Instant>& signs, Id id) {
-  return [this, term, &signs, id, heard = signs.at(id)] {
-    const auto sign = signs.find(id);
-    return group_.leads(term) && sign != signs.end() && sign->second == heard;
+MetadataGroup::Premise Expiry::still_silent(Term term, const Signs<Id>& signs, Id id,
+                                            Instant heard) {
+  return [this, term, &signs, id, heard] {
+    const auto sign = signs.last.find(id);
+    return group_.leads(term) && sign != signs.last.end() && sign->second == heard;
   };
 }
 
@@ -56,89 +118,88 @@ bool Expiry::judges(metadata::FileHandle upload) const {
 
 Task<> Expiry::turn(Term term) {
   co_await expire_sessions(term);
+  if (group_.state().tables().settings().importing) co_return;
   if (in_term()) co_await expire_leases(term);
   if (in_term()) co_await end_lingering(term);
 }
 
 Task<> Expiry::expire_sessions(Term term) {
-  std::map<ClientId, Instant> seen;
-  for (ClientId after;;) {
-    const auto page = group_.state().sessions(after, kPage);
-    if (page.empty()) break;
-    after = page.back().client;
-    for (const auto& session : page) {
-      // First seen after the election: its silence counts from now.
-      const Instant heard = clients_.try_emplace(session.client, now()).first->second;
-      if (now() - heard < options_.session_silence) {
-        seen.emplace(session.client, heard);
-        continue;
-      }
-      auto done = co_await group_.propose(metadata::ExpireSession{session.client, session.epoch},
-                                          still_silent(term, clients_, session.client));
-      if (!done) env_.log().debug("expire session {}: {}", session.client, done.error());
-      if (!group_.leads(term)) co_return;  // another leader may have heard those that follow
-    }
+  const auto allowed = [this](const metadata::SessionRow&) { return options_.session_silence; };
+  for (const auto& [client, heard] :
+       find_silent(clients_, group_.state().tables().sessions(), allowed)) {
+    const auto is_due = still_silent(term, clients_, client, heard);
+    const auto session = group_.state().tables().session(client);
+    if (!session || !is_due()) continue;
+    auto done = co_await group_.propose(metadata::ExpireSession{client, session->epoch}, is_due);
+    if (!done) env_.log().debug("expire session {}: {}", client, done.error());
   }
-  for (const auto& [client, heard] : clients_)  // heard while this looked
-    if (auto found = seen.find(client); found != seen.end()) found->second = heard;
-  clients_ = std::move(seen);
 }
 
 Task<> Expiry::expire_leases(Term term) {
-  std::map<metadata::FileHandle, Instant> seen;
-  for (metadata::FileHandle after;;) {
-    const auto page = group_.state().uploads(after, kPage);
-    if (page.empty()) break;
-    after = page.back().file;
-    for (const auto& upload : page) {
-      if (!judges(upload.file)) continue;
-      const Instant heard = uploads_.try_emplace(upload.file, now()).first->second;
-      const bool is_claim = upload.kind == metadata::LeaseKind::kClaim;
-      if (now() - heard < (is_claim ? options_.claim_silence : options_.lease_silence)) {
-        seen.emplace(upload.file, heard);
-        continue;
-      }
-      env_.log().info("the {} of file {} is silent, its {} ends", is_claim ? "mount" : "client",
-                      upload.file.file, lease_kind_name(upload.kind));
-      const auto is_due = [this, file = upload.file,
-                           silent = still_silent(term, uploads_, upload.file)] {
-        return silent() && judges(file);
-      };
-      auto done = co_await group_.propose(metadata::ExpireLease{upload.file, upload.epoch}, is_due);
-      if (!done) env_.log().debug("expire lease: {}", done.error());
-      if (!group_.leads(term)) co_return;
-    }
+  const auto allowed = [this](const metadata::OpenUpload& upload) {
+    return upload.kind == metadata::LeaseKind::kClaim ? options_.claim_silence
+                                                      : options_.lease_silence;
+  };
+  std::vector<std::pair<metadata::OpenUpload, Instant>> found;
+  const auto& uploads = group_.state().tables().uploads();
+  for (const auto& [file, heard] : find_silent(uploads_, uploads, allowed))
+    found.emplace_back(uploads.at(file), heard);
+  for (const auto& [upload, heard] : found) {
+    const auto is_due = [this, file = upload.file,
+                         silent = still_silent(term, uploads_, upload.file, heard)] {
+      return silent() && judges(file);
+    };
+    if (!is_due()) continue;
+    env_.log().info("the {} of file {} is silent, its {} ends",
+                    upload.kind == metadata::LeaseKind::kClaim ? "mount" : "client",
+                    upload.file.file, lease_kind_name(upload.kind));
+    auto done = co_await group_.propose(metadata::ExpireLease{upload.file, upload.epoch}, is_due);
+    if (!done) env_.log().debug("expire lease: {}", done.error());
   }
-  for (const auto& [file, heard] : uploads_)
-    if (auto found = seen.find(file); found != seen.end()) found->second = heard;
-  uploads_ = std::move(seen);
 }
 
 // A file lingers for as long as a claim lasts, counted from when this leader first saw it.
+void Expiry::watch_file(metadata::FileHandle file) {
+  const metadata::Tables& tables = group_.state().tables();
+  const Instant end = now() + options_.claim_silence;
+  tables.lingering().contains(file) ? lingering_.ends.add(file, end) : lingering_.ends.erase(file);
+  if (const auto pause = metadata::pause_of_unclaimed_version(tables, file))
+    unfinished_.ends.add(file, end + *pause);
+  else
+    unfinished_.ends.erase(file);
+}
+
 Task<> Expiry::end_lingering(Term term) {
-  std::map<metadata::FileHandle, Instant> seen;
+  const metadata::Tables& tables = group_.state().tables();
+  auto budget = group_.budget();
+  for (; !changed_files_.empty() && budget.left(); changed_files_.pop_front(), budget.spend())
+    watch_file(changed_files_.front());
+  const auto watch = [this](metadata::FileHandle file) { watch_file(file); };
+  sweep_keys(tables.lingering(), lingering_.swept, budget, watch);
+  sweep_keys(tables.unfinished(), unfinished_.swept, budget, watch);
+
   std::vector<metadata::FileHandle> due;
-  for (const metadata::FileHandle file : metadata::files_awaiting_claims(group_.state().tables())) {
-    const auto known = lingering_.find(file);
-    const Instant since = known == lingering_.end() ? now() : known->second;
-    const metadata::Tables& tables = group_.state().tables();
-    const bool is_appended = tables.unfinished().contains(file) &&
-                             tables.file(file)->posix.writer == metadata::kAppendWriter;
-    const bool is_due =
-        now() - since >= options_.claim_silence +
-                             std::chrono::seconds(is_appended ? metadata::kAppendPauseSeconds : 0);
-    // The entry skips a file that was appended to meanwhile, whose pause then begins again.
-    seen.emplace_hint(seen.end(), file, is_due && is_appended ? now() : since);
-    if (is_due) due.push_back(file);
+  for (; budget.left() && due.size() < limits::kLingeringPerEntry; budget.spend()) {
+    if (const auto version = unfinished_.ends.take_due(now())) {
+      const auto wait = metadata::pause_of_unclaimed_version(tables, *version);
+      if (!wait) continue;
+      // The entry skips a file that was appended to meanwhile, whose pause then begins again.
+      unfinished_.ends.set(*version,
+                           now() + (*wait > 0s ? options_.claim_silence + *wait : pause()));
+      due.push_back(*version);
+    } else if (const auto file = lingering_.ends.take_due(now())) {
+      if (!tables.lingering().contains(*file)) continue;
+      lingering_.ends.set(*file, now() + pause());
+      due.push_back(*file);
+    } else {
+      break;
+    }
   }
-  lingering_ = std::move(seen);
-  for (auto next = due.begin(); next != due.end() && group_.leads(term);) {
-    const auto end = next + std::min<ptrdiff_t>(due.end() - next, limits::kLingeringPerEntry);
-    auto done = co_await group_.propose(metadata::EndLingering{{next, end}},
-                                        [this, term] { return group_.leads(term); });
-    if (!done) env_.log().debug("end of lingering files: {}", done.error());
-    next = end;
-  }
+  if (!budget.left() || due.size() == limits::kLingeringPerEntry) continue_soon();
+  if (due.empty()) co_return;
+  auto done = co_await group_.propose(metadata::EndLingering{std::move(due)},
+                                      [this, term] { return group_.leads(term); });
+  if (!done) env_.log().debug("end of lingering files: {}", done.error());
 }
 
 }  // namespace dogfs::nodes

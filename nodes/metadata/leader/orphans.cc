@@ -27,23 +27,18 @@ void Orphans::suspect(NodeId node, metadata::StrayShard shard) {
   // Mutant M44: the deletion is ordered without a log entry that confirms the orphan.
   if (MUTANT("M44")) ordered_[node][name] = kAnyPlacement;
   if (known.size() < kRememberedMax && !ordered_[node].contains(name))
-    known.emplace(name, env_.now());
+    known.add(name, env_.now() + kGrace);
 }
 
 Task<> Orphans::order(NodeId node) {
   if (group_.state().settings().cluster_version < metadata::kPlacementsVersion) co_return;
   metadata::OrderStrays due{.node = node, .shards = {}};
   auto& suspected = suspected_[node];
-  for (auto each = suspected.begin();
-       each != suspected.end() && due.shards.size() < limits::kDeletionsPerEntry;) {
-    const auto& [name, since] = *each;
-    if (env_.now() - since < kGrace) {
-      ++each;
-      continue;
-    }
+  while (due.shards.size() < limits::kDeletionsPerEntry) {
+    const auto name = suspected.take_due(env_.now());
+    if (!name) break;
     due.shards.push_back(
-        {.block = name.block, .index = name.index, .generation = name.generation, .until = {}});
-    each = suspected.erase(each);
+        {.block = name->block, .index = name->index, .generation = name->generation, .until = {}});
   }
   if (due.shards.empty()) co_return;
   while (env_.buggify(kLeaderHeldUp)) co_await env_.sleep(kHoldUpStep);

@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "nodes/metadata/leader/due_queue.h"
 #include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
@@ -20,7 +21,7 @@ class OrphansTerm {
     Generation generation;
     auto operator<=>(const Name&) const = default;
   };
-  std::map<NodeId, std::map<Name, Instant>> suspected_;  // with the time of the first suspicion
+  std::map<NodeId, DueQueue<Name>> suspected_;  // until the end of their grace
   std::map<NodeId, std::map<Name, PlacementVersion>> ordered_;
 };
 

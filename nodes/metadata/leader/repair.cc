@@ -17,17 +17,15 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kPagePause = 1ms;
-constexpr Duration kSurveyAgainAfter = 1s;
 constexpr int kLooksWhileBusy = 5;  // the loop runs this many times as often while tasks are out
-constexpr int kSurveyShare = 20;    // triggered surveys take at most 1/20 of the time
+constexpr int kRestPerSurvey = 4;   // times as long as the survey took
 constexpr size_t kLookedAtPerTurn = 4096;
 constexpr size_t kLookedAtPerHeartbeat = 128;
 constexpr uint32_t kFailingAfter = 2;  // attempts
 constexpr size_t kTroubleBytesMax = 512;
 constexpr int kRepairPatienceFactorMax = 32;
-constexpr size_t kMovesMax = 10'000;     // that one survey proposes
-constexpr size_t kUnreadableMax = 1000;  // that are remembered
+constexpr size_t kMovesMax = 10'000;     // that wait at a time
+constexpr size_t kUnreadableMax = 1000;  // that are named
 constexpr int kLast = INT_MAX;           // the rank of blocks that are only moved
 constexpr Duration kClientsRecent = 2s;
 constexpr Duration kLeftCounts = 45s;  // an orphan's grace, plus the time to report its deletion
@@ -59,16 +57,46 @@ Task<> Repair::begin_term() {
     co_await env_.sleep(options_.look_every);
 }
 
-Task<> Repair::turn(Term term) {
+Task<> Repair::turn(Term) {
   if (group_.state().settings().cluster_version < metadata::kPlacementsVersion) co_return;
   look_at_servers();
   review();
-  if (survey_due()) co_await survey(term);
-  if (!in_term()) co_return;
-  review();
-  dispatch(kLookedAtPerTurn);
-  // The other groups may report after the survey that they do not need a server.
-  if (group_.state().tables().partitioned()) co_await forget_empty();
+  while (!left_.empty() && env_.now() - left_.front().since >= kLeftCounts) left_.pop_front();
+  const auto budget = group_.budget();
+  follow_changes(budget);
+  if (!survey_ && survey_due()) begin_survey();
+  if (survey_) continue_survey(budget);
+  if (dispatch(kLookedAtPerTurn) || survey_ || !changed_.empty()) continue_soon();
+  if (servers_changed_ || surveys_for_servers() || !changed_.empty()) co_return;
+  signs_seen_ = signs();
+  unneeded_.clear();
+  for (const auto& [id, since] : dead_)
+    if (!found_.on_dead_server.contains(id))
+      unneeded_[id] = group_.state().cluster_map().find(id)->changed;
+  if (!unneeded_.empty()) co_await forget_empty();
+}
+
+void Repair::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
+  if ((key.tag != metadata::Tag::kBlock && key.tag != metadata::Tag::kReferrer) || !in_term())
+    return;
+  const BlockId block(key.id);
+  if (const auto given = given_.find(block); given != given_.end())
+    given->second.row_changed = true;
+  if (key.tag == metadata::Tag::kBlock && !found_.all.contains(block)) {
+    const metadata::BlockState state = metadata::peek_block_state(value);
+    if (sign < 0 || state == metadata::BlockState::kGarbage ||
+        state == metadata::BlockState::kOrdered)
+      return;
+    // Mutant M4003: a block that was sound is looked at only by the next survey.
+    if (MUTANT("M4003")) return;
+  }
+  changed_.insert(block);
+}
+
+void Repair::rows_replaced() {
+  changed_.insert(found_.all);
+  for (auto& [block, given] : given_) given.row_changed = true;
+  servers_changed_ = true;
 }
 
 void Repair::look_at_servers() {
@@ -87,7 +115,9 @@ void Repair::look_at_servers() {
     if (env_.now() - since < options_.rebuild_after) silence_.awaited.insert(id);
   }
   const uint64_t signs = server_signs();
-  if (std::exchange(server_signs_seen_, signs) != signs) unsalvageable_.clear();
+  if (std::exchange(server_signs_seen_, signs) == signs) return;
+  unsalvageable_.clear();
+  servers_changed_ = true;
 }
 
 // A digest that changes whenever a block may have come to need repair.
@@ -112,69 +142,57 @@ uint64_t Repair::server_signs() const {
   return digest.value();
 }
 
+// Changed rows need no survey. Changed servers do, and so does a change of their room.
 bool Repair::survey_due() const {
-  if (!report_.surveyed) return true;
-  const Duration since = env_.now() - surveyed_at_;
-  if (since >= options_.survey_every) return true;
-  const bool finished = given_.empty() && report_.repaired != repaired_seen_;
-  if (finished && since >= kSurveyShare * survey_took_) return true;
-  // A block's need also ends when the block is converted or removed.
-  const bool done = given_.empty() && report_.blocks + report_.moving + report_.exposed > 0;
-  return (done || signs() != signs_seen_) &&
-         since >= std::max<Duration>(kSurveyAgainAfter, kSurveyShare * survey_took_);
+  if (!surveyed_at_) return true;
+  const Duration since = env_.now() - *surveyed_at_;
+  if (since < kRestPerSurvey * survey_took_) return false;
+  if (servers_changed_) return true;
+  const bool lacks_room = !found_.without_room.empty();
+  if (lacks_room && group_.state().cluster_map().version() != map_seen_) return true;
+  if (given_.empty() && repaired_ != repaired_seen_ &&
+      (lacks_room || may_move_more_ || balance(options_.apart_percent).is_uneven()))
+    return true;
+  return since >= options_.survey_every &&
+         (may_move_more_ || balance(options_.apart_percent).signs() != room_signs_seen_);
 }
 
-Task<> Repair::survey(Term term) {
-  const Instant begun = env_.now();
-  const uint64_t signs_before = signs();
-  const uint64_t repaired = report_.repaired;
-  needed_.clear();
-  Survey found{.balance = balance(),
-               .domains = placement::FailureDomains(group_.state().cluster_map()),
-               .queue = {},
-               .moves = {},
-               .unreadable = {},
-               .report = {}};
-  Queue urgent;
-  for (BlockId after;;) {
-    after = repair::visit_blocks(
-        group_.state(), after,
-        [&](BlockId block, const metadata::BlockRow& row) { count(block, row, found); });
-    if (!after) break;
-    // Blocks without a margin are handed out before the survey ends.
-    if (!found.queue.empty() && found.queue.begin()->first <= 0) {
-      while (!found.queue.empty() && found.queue.begin()->first <= 0) {
-        urgent.insert(*found.queue.begin());
-        queue_.insert(found.queue.extract(found.queue.begin()));
-      }
-      review();
-      dispatch(kLookedAtPerTurn);
+// Only a survey evens out the servers, because it counts the bytes of all moves together.
+void Repair::follow_changes(const metadata::RowBudget& budget) {
+  if (changed_.empty()) return;
+  const placement::FailureDomains domains(group_.state().cluster_map());
+  repair::Balance zones_only = balance(0);
+  while (!changed_.empty() && budget.left()) {
+    const BlockId block = changed_.take();
+    if (const auto row = group_.state().tables().block(block)) {
+      look_at(block, *row, domains, zones_only);
+    } else {
+      found_.forget(block);
+      attempts_.erase(block);
     }
-    co_await env_.sleep(kPagePause);
-    if (!group_.leads(term)) co_return;
   }
-  found.queue.merge(urgent);
-  std::map<BlockId, uint32_t> attempts;
-  for (const auto& [margin, block] : found.queue)
-    if (const auto known = attempts_.find(block); known != attempts_.end()) attempts.insert(*known);
-  attempts_ = std::move(attempts);
-  queue_ = std::move(found.queue);
-  moves_ = std::move(found.moves);
-  unreadable_ = std::move(found.unreadable);
-  without_place_.clear();
-  without_room_.clear();
-  found.report.repaired = report_.repaired;
-  report_ = std::move(found.report);
-  report_.surveyed = true;
-  signs_seen_ = signs_before;
-  repaired_seen_ = repaired;
+}
+
+void Repair::begin_survey() {
+  survey_ = std::make_unique<Survey>(balance(options_.apart_percent), BlockId(), env_.now(),
+                                     std::exchange(servers_changed_, false));
+  may_move_more_ = false;
+  repaired_seen_ = repaired_;
+  room_signs_seen_ = survey_->balance.signs();
+  map_seen_ = group_.state().cluster_map().version();
+}
+
+void Repair::continue_survey(const metadata::RowBudget& budget) {
+  const placement::FailureDomains domains(group_.state().cluster_map());
+  survey_->after = repair::visit_blocks(group_.state(), survey_->after, budget,
+                                        [&](BlockId block, const metadata::BlockRow& row) {
+                                          look_at(block, row, domains, survey_->balance);
+                                        });
+  may_move_more_ |= !found_.moves.empty();
+  if (survey_->after) return;
   surveyed_at_ = env_.now();
-  survey_took_ = surveyed_at_ - begun;
-  dispatch(kLookedAtPerTurn);  // at once, so that the report counts the blocks without a place
-  unneeded_.clear();
-  for (const auto& [id, since] : dead_)
-    if (!needed_.contains(id)) unneeded_[id] = group_.state().cluster_map().find(id)->changed;
-  co_await forget_empty();
+  survey_took_ = env_.now() - survey_->begun;
+  survey_.reset();
 }
 
 // Declares dead servers gone that no block needs, unless the cluster would then be too small for
@@ -195,57 +213,64 @@ Task<> Repair::forget_empty() {
   }
 }
 
-repair::Balance Repair::balance() {
-  while (!left_.empty() && env_.now() - left_.front().since >= kLeftCounts) left_.pop_front();
+repair::Balance Repair::balance(uint32_t apart_percent) const {
   std::map<NodeId, repair::Space> space;
   for (const auto& [node, server] : servers_) space.emplace(node, server.space);
   for (const Left& left : left_) {
     uint64_t& used = space[left.node].used_bytes;
     used -= std::min(used, left.bytes);
   }
-  return {group_.state().cluster_map(), space, options_.apart_percent};
+  return {group_.state().cluster_map(), space, apart_percent};
 }
 
-void Repair::count(BlockId block, const metadata::BlockRow& row, Survey& found) {
+// Replaces the findings about one block.
+void Repair::look_at(BlockId block, const metadata::BlockRow& row,
+                     const placement::FailureDomains& domains, repair::Balance& balance) {
+  found_.forget(block);
   if (repair::is_unused_pack(group_.state(), block, row)) return;
   const repair::Need need = need_of(block, row);
   // An open pack is sealed from the servers that are left once the dead ones count as gone.
   const bool does_without = row.pack && row.unsealed() && need.margin >= 0;
   if (!dead_.empty() && !row.is_garbage() && !does_without)
     for (const NodeId node : repair::nodes_of(row))
-      if (dead_.contains(node)) needed_.insert(node);
-  count_need(block, need, found);
-  if (need.lacks) return;
-  if (const auto domain = repair::exposed_to(row, found.domains)) {
-    ++found.report.exposed;
-    found.report.exposed_to = found.domains.name(*domain);
+      if (dead_.contains(node)) found_.add(found_.on_dead_server[node], block);
+  note_need(block, need);
+  if (const auto domain = need.lacks ? std::nullopt : repair::exposed_to(row, domains)) {
+    found_.add(found_.exposed, block);
+    exposed_to_ = domains.name(*domain);
   }
-  if (need.any() || found.moves.size() >= kMovesMax) return;
-  if (group_.state().settings().strategy != placement::StrategyKind::kWeightedSpread) return;
-  const auto move = found.balance.move_for(row);
-  if (!move) return;
-  found.moves.emplace(block, *move);
-  found.queue.emplace(kLast, block);
-  ++found.report.balancing;
+  const bool has_moves_left = found_.moves.size() < kMovesMax;
+  may_move_more_ |= !has_moves_left;
+  const bool may_move =
+      !need.lacks && !need.any() && has_moves_left &&
+      group_.state().settings().strategy == placement::StrategyKind::kWeightedSpread;
+  const auto move = may_move ? balance.move_for(row) : std::nullopt;
+  if (!move && !needs_work(need)) {
+    attempts_.erase(block);
+    return;
+  }
+  if (move) found_.moves.emplace(block, *move);
+  found_.add(found_.queue[move ? kLast : rank_of(need)], block);
+  if (attempts(block) >= kFailingAfter) found_.add(found_.failing, block);
 }
 
-void Repair::count_need(BlockId block, const repair::Need& need, Survey& found) {
-  proto::RepairReport& report = found.report;
-  const bool damaged = !need.salvage.empty() && attempts(block) < kFailingAfter;
-  if (need.lacks && need.margin >= 0) {
-    const bool first = report.blocks == report.lost + report.unreadable + report.damaged;
-    const auto margin = static_cast<uint32_t>(need.margin);
-    report.margin = first ? margin : std::min(report.margin, margin);
-  }
-  report.damaged += damaged;
-  report.lost += need.lost && !damaged;
-  report.unreadable += need.margin < 0 && !need.lost && !damaged;
-  report.at_risk += need.lacks && need.margin == 0;
-  report.blocks += need.lacks;
-  report.moving += !need.lacks && !need.move.empty();
-  if (need.margin < 0 && !damaged && found.unreadable.size() < kUnreadableMax)
-    found.unreadable.insert(block);
-  if (needs_work(need)) found.queue.emplace(rank_of(need), block);
+void Repair::note_need(BlockId block, const repair::Need& need) {
+  if (need.lacks) found_.add(found_.blocks, block);
+  if (need.lacks && need.margin >= 0) found_.add(found_.by_margin[need.margin], block);
+  if (!need.lacks && !need.move.empty()) found_.add(found_.moving, block);
+  if (!need.salvage.empty() && attempts(block) < kFailingAfter)
+    found_.add(found_.damaged, block);
+  else if (need.margin < 0)
+    found_.add(need.lost ? found_.lost : found_.unreadable, block);
+}
+
+std::set<BlockId> Repair::unreadable() const {
+  std::set<BlockId> some;
+  for (const metadata::BlockSet* blocks : {&found_.lost, &found_.unreadable})
+    for (BlockId block = blocks->next({}); block && some.size() < kUnreadableMax;
+         block = blocks->next(block))
+      some.insert(block);
+  return some;
 }
 
 // Workers of older builds would never say that a block cannot be salvaged.
@@ -261,6 +286,7 @@ void Repair::unsalvageable(BlockId block) {
   if (given == given_.end() || given->second.margin >= 0) return;
   given_.erase(given);
   unsalvageable_.insert(block);
+  changed_.insert(block);
   shards_changed();
 }
 
@@ -295,9 +321,10 @@ void Repair::review() {
   all_at_work_ = 0;
   planned_.clear();
   for (auto each = given_.begin(); each != given_.end();) {
-    const auto& [block, given] = *each;
-    const auto row = group_.state().tables().block(block);
-    const bool changed = !row || row->placement_version != given.task.placement;
+    auto& [block, given] = *each;
+    bool changed = std::exchange(given.row_changed, false);
+    if (const auto row = changed ? group_.state().tables().block(block) : std::nullopt)
+      changed = row->placement_version != given.task.placement;
     if (!changed && !is_abandoned(block, given)) {
       at_work_[given.task.shards.front().node] += given.weight;
       all_at_work_ += given.weight;
@@ -309,13 +336,18 @@ void Repair::review() {
       finish(block, given);
     } else {
       ++attempts_[block];
+      // A new look would drop a move that only a survey proposes.
+      if (!found_.moves.contains(block))
+        changed_.insert(block);
+      else if (attempts(block) >= kFailingAfter)
+        found_.add(found_.failing, block);
+      may_move_more_ |= !found_.without_room.empty();  // its planned bytes are free again
       env_.log().info("{} did not finish the repair of block {}; it is tried again",
                       group_.state().cluster_map().find(given.task.shards.front().node)->name,
                       block);
     }
     each = given_.erase(each);
   }
-  report_.under_way = given_.size();
 }
 
 bool Repair::is_abandoned(BlockId block, const Given& given) const {
@@ -330,7 +362,7 @@ void Repair::finish(BlockId block, const Given& given) {
   attempts_.erase(block);
   const auto row = group_.state().tables().block(block);
   if (!row || row->placement_version != given.task.placement.next()) return;
-  ++report_.repaired;
+  ++repaired_;
   for (const auto& [index, node] : given.before) {
     orphans_.suspect(node,
                      {.block = block, .index = index, .generation = row->generation, .until = {}});
@@ -340,39 +372,49 @@ void Repair::finish(BlockId block, const Given& given) {
                   given.moves ? "moved" : "rebuilt", counted(given.task.shards.size(), "shard"));
 }
 
-// An urgent block that has failed once holds up no others, because it may never succeed.
-void Repair::dispatch(size_t looks_max) {
-  if (held_) return;
+// An urgent block that has failed once holds up no others, because it may never succeed. A survey
+// may yet find urgent blocks, so the others wait for its end.
+bool Repair::dispatch(size_t looks_max) {
+  if (held_) return false;
   urgent_left_ = false;
-  size_t looked_at = 0;
-  for (auto each = queue_.begin(); each != queue_.end() && looked_at < looks_max; ++looked_at) {
-    const auto [rank, block] = *each;
-    if (rank > 0 && (urgent_left_ || gives_way_)) break;
+  bool shortened = false;
+  int rank = 0;
+  BlockId block;
+  for (const auto budget = group_.budget(); looks_max > 0 && budget.left(); --looks_max) {
+    auto blocks = found_.queue.lower_bound(rank);
+    if (blocks != found_.queue.end() && blocks->first == rank && !blocks->second.next(block))
+      ++blocks;
+    if (blocks == found_.queue.end()) return false;
+    block = blocks->second.next(blocks->first == rank ? block : BlockId());
+    rank = blocks->first;
+    if (rank > 0 && (urgent_left_ || gives_way_ || surveys_for_servers())) return false;
     const bool wanted = given_.contains(block) || give(block, rank);
     urgent_left_ |= wanted && rank == 0 && attempts(block) == 0;
-    each = wanted ? std::next(each) : queue_.erase(each);
+    shortened |= !wanted;
   }
-  report_.without_place = without_place_.size();
-  report_.without_room = without_room_.size();
-  report_.under_way = given_.size();
+  return shortened;
 }
 
-// Returns false when the block leaves this place in the queue: it needs no work any more, it has
+// Returns false when the block has left this place in the queue: it needs no work any more, it has
 // become less urgent, or no server can take its shards.
 bool Repair::give(BlockId block, int rank) {
   const auto row = group_.state().tables().block(block);
   const auto& map = group_.state().cluster_map();
-  if (!row || (attempts(block) > 0 && MUTANT("M26"))) return false;
+  if (!row || (attempts(block) > 0 && MUTANT("M26"))) {
+    found_.unqueue(block);
+    return false;
+  }
   const repair::Need need = need_of(block, *row);
   if (need.any() && rank_of(need) > rank) {
-    queue_.emplace(rank_of(need), block);
+    found_.unqueue(block);
+    found_.add(found_.queue[rank_of(need)], block);
     return false;
   }
   const auto targets = targets_of(block, *row, need);
-  if (targets.empty() && !need.any()) return false;
   if (targets.empty()) {
-    without_place_.insert(block);
-    if (repair::lacks_only_room(*row, map)) without_room_.insert(block);
+    found_.unqueue(block);
+    if (need.any()) found_.add(found_.without_place, block);
+    if (need.any() && repair::lacks_only_room(*row, map)) found_.add(found_.without_room, block);
     return false;
   }
   if (!has_capacity(need, targets.front().node)) return true;
@@ -412,8 +454,9 @@ std::vector<repair::Target> Repair::targets_of(BlockId block, const metadata::Bl
   in_place.reserve(need.salvage.size());
   for (const uint32_t index : need.salvage) in_place.push_back({index, row.shards[index].node});
   if (!in_place.empty()) return in_place;
-  const auto move = moves_.find(block);
-  if (need.waits || move == moves_.end() || !repair::can_move(row, move->second, map)) return {};
+  const auto move = found_.moves.find(block);
+  if (need.waits || move == found_.moves.end() || !repair::can_move(row, move->second, map))
+    return {};
   return {move->second};
 }
 
@@ -438,6 +481,7 @@ bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
 std::vector<metadata::RepairTask> Repair::take(NodeId node) {
   std::vector<metadata::RepairTask> tasks;
   if (!in_term() || held_ || !at_work_.contains(node)) return tasks;
+  look_at_servers();  // a block may leave the queue for a state that is over by the next turn
   review();
   dispatch(kLookedAtPerHeartbeat);
   for (auto& [block, given] : given_) {
@@ -454,13 +498,29 @@ uint32_t Repair::attempts(BlockId block) const {
   return known == attempts_.end() ? 0 : known->second;
 }
 
-// A survey that found nothing missing counts only while signs() is unchanged.
+// The finding that nothing is missing counts only while signs() is unchanged.
 proto::RepairReport Repair::report() const {
   if (!in_term()) return {};
-  proto::RepairReport report = report_;
-  if (report.blocks == 0 && signs() != signs_seen_) report.surveyed = false;
-  report.failing = static_cast<uint64_t>(std::ranges::count_if(
-      attempts_, [](const auto& block) { return block.second >= kFailingAfter; }));
+  proto::RepairReport report;
+  report.blocks = found_.blocks.size();
+  report.surveyed = surveyed_at_ && (report.blocks > 0 || signs() == signs_seen_);
+  if (!found_.by_margin.empty()) {
+    const auto& [margin, blocks] = *found_.by_margin.begin();
+    report.margin = static_cast<uint32_t>(margin);
+    report.at_risk = margin == 0 ? blocks.size() : 0;
+  }
+  report.unreadable = found_.unreadable.size();
+  report.lost = found_.lost.size();
+  report.damaged = found_.damaged.size();
+  report.under_way = given_.size();
+  report.without_place = found_.without_place.size();
+  report.without_room = found_.without_room.size();
+  report.repaired = repaired_;
+  report.moving = found_.moving.size();
+  report.balancing = found_.moves.size();
+  report.exposed = found_.exposed.size();
+  if (report.exposed > 0) report.exposed_to = exposed_to_;
+  report.failing = found_.failing.size();
   if (report.failing > 0) report.trouble = trouble_;
   report.absences = absences();
   return report;

@@ -1,6 +1,6 @@
 #pragma once
 // Repair: decides which blocks are repaired, in which order, and by which server. The leader
-// surveys the rows of all blocks periodically, and whenever servers come or go or shards are lost.
+// looks at each block whose row changes, and surveys all blocks when servers come, go or fill up.
 // It queues the blocks that lack shards (core/repair), the least margin first. A heartbeat reply
 // hands each block to the chunk server that gets its first new shard; a server has a limited number
 // at a time. A failed repair is handed out again, to another server and with a growing delay. A
@@ -14,6 +14,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -22,6 +23,7 @@
 
 #include "core/proto/cluster_codec.h"
 #include "core/repair/balance.h"
+#include "core/repair/findings.h"
 #include "core/repair/need.h"
 #include "nodes/metadata/leader/leader_loop.h"
 
@@ -35,7 +37,7 @@ struct RepairOptions {
   // more loss would destroy do not wait.
   Duration rebuild_after = std::chrono::minutes(10);
   Duration look_every = std::chrono::milliseconds(500);
-  Duration survey_every = std::chrono::minutes(1);  // unless an event triggers a survey
+  Duration survey_every = std::chrono::minutes(1);  // at most, for the balance
   Duration again_after = std::chrono::seconds(30);  // doubles with each attempt
   size_t per_server = 8;                            // large blocks at a time; small ones count less
   size_t moves_per_server = 2;  // the same limit, for blocks that are only moved
@@ -54,38 +56,54 @@ class RepairTerm {
     size_t weight = 0;   // its share of the worker's capacity
     bool moves = false;  // the block lacks no shard, and is only moved
     bool taken = false;
+    bool row_changed = false;  // since the last review
   };
-  using Queue = std::set<std::pair<int, BlockId>>;  // by margin, then by age
-  std::map<NodeId, Instant> dead_;                  // since when, as far as this leader knows
+  // A pass over all blocks.
+  struct Survey {
+    repair::Balance balance;
+    BlockId after;
+    Instant begun;
+    bool for_servers = false;  // any block may have lost its margin
+  };
+
+  std::map<NodeId, Instant> dead_;  // since when, as far as this leader knows
   repair::Silence silence_;
-  std::set<BlockId> unreadable_;
-  std::set<NodeId> needed_;  // the dead servers on which the last survey found shards
-  Queue queue_;
-  std::map<BlockId, repair::Target> moves_;  // of blocks that lack nothing
+  repair::Findings found_;
+  std::string exposed_to_;
+  metadata::BlockSet changed_;  // since they were last looked at
   std::map<BlockId, Given> given_;
   std::map<BlockId, uint32_t> attempts_;  // failed attempts
   std::map<NodeId, size_t> at_work_;      // the total weight of each worker's tasks
   size_t all_at_work_ = 0;
   placement::Planned planned_;       // the bytes that the tasks will store on each server
-  std::set<BlockId> without_place_;  // out of the queue until the next survey
-  std::set<BlockId> without_room_;   // of without_place_: the possible servers are full
   std::set<BlockId> unsalvageable_;  // until servers come or go
-  uint64_t server_signs_seen_ = 0;   // server_signs() when unsalvageable_ was last cleared
+  uint64_t server_signs_seen_ = 0;
   std::string trouble_;
   bool urgent_left_ = false;  // after the last dispatch
   std::map<NodeId, MapVersion> unneeded_;
-  proto::RepairReport report_;
-  Instant surveyed_at_{};
-  Duration survey_took_{};
-  uint64_t signs_seen_ = 0;  // signs() at the last survey; likewise repaired_seen_
+  uint64_t repaired_ = 0;
+  uint64_t signs_seen_ = 0;  // signs() when the findings were last complete
+
+  std::unique_ptr<Survey> survey_;  // under way
+  // These five refer to the beginning of the last survey.
+  bool servers_changed_ = true;
+  bool may_move_more_ = false;
   uint64_t repaired_seen_ = 0;
+  uint64_t room_signs_seen_ = 0;
+  MapVersion map_seen_;
+  std::optional<Instant> surveyed_at_;
+  Duration survey_took_{};
 };
 
-class Repair final : public LeaderLoopWith<RepairTerm> {
+class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
  public:
   Repair(Env& env, RepairOptions options, MetadataGroup& group, Liveness& liveness,
          Orphans& orphans)
-      : LeaderLoopWith(env, group), options_(options), liveness_(liveness), orphans_(orphans) {}
+      : LeaderLoopWith(env, group),
+        RowFollower(group),
+        options_(options),
+        liveness_(liveness),
+        orphans_(orphans) {}
 
   // Notes the figures from a chunk server's heartbeat.
   void heard(NodeId node, repair::Space space, bool serves_clients, uint64_t bytes_per_second);
@@ -103,8 +121,8 @@ class Repair final : public LeaderLoopWith<RepairTerm> {
   // The tasks that this chunk server has not been sent yet. Finished tasks are replaced first.
   // Empty except on the leader.
   std::vector<metadata::RepairTask> take(NodeId node);
-  // Some of the unreadable blocks, as of the last survey.
-  const std::set<BlockId>& unreadable() const { return unreadable_; }
+  // Some of the unreadable blocks.
+  std::set<BlockId> unreadable() const;
   // Empty when another server leads, or the cluster's version allows no repair.
   proto::RepairReport report() const;
 
@@ -115,7 +133,7 @@ class Repair final : public LeaderLoopWith<RepairTerm> {
   bool has_urgent() const { return in_term() && urgent_left_; }
   // Set while another group has blocks without a margin. Only such blocks are handed out then.
   void give_way(bool gives_way) { gives_way_ = gives_way; }
-  // The dead servers that no block needed at the last survey, with the versions of their rows.
+  // The dead servers that no block needs, with the versions of their rows.
   const std::map<NodeId, MapVersion>& unneeded() const { return unneeded_; }
   // Only the root group declares a server gone, and only if `do_without` says that no other group
   // needs that server.
@@ -129,15 +147,6 @@ class Repair final : public LeaderLoopWith<RepairTerm> {
   Heard heard_of(NodeId node) const;
 
  private:
-  // The findings of one pass over all blocks.
-  struct Survey {
-    repair::Balance balance;
-    placement::FailureDomains domains;
-    Queue queue;
-    std::map<BlockId, repair::Target> moves;
-    std::set<BlockId> unreadable;
-    proto::RepairReport report;
-  };
   // A copy that a move left behind, as long as its server counts it as used.
   struct Left {
     Instant since;
@@ -150,6 +159,8 @@ class Repair final : public LeaderLoopWith<RepairTerm> {
     std::optional<Instant> served_clients;  // when it last reported serving clients
   };
 
+  void row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) override;
+  void rows_replaced() override;
   Task<> begin_term() override;
   Task<> turn(Term term) override;
   Duration pause() const override;
@@ -157,10 +168,14 @@ class Repair final : public LeaderLoopWith<RepairTerm> {
   bool survey_due() const;
   uint64_t server_signs() const;
   uint64_t signs() const;
-  Task<> survey(Term term);
-  repair::Balance balance();
-  void count(BlockId block, const metadata::BlockRow& row, Survey& found);
-  void count_need(BlockId block, const repair::Need& need, Survey& found);
+  void follow_changes(const metadata::RowBudget& budget);
+  void begin_survey();
+  void continue_survey(const metadata::RowBudget& budget);
+  bool surveys_for_servers() const { return survey_ && survey_->for_servers; }
+  repair::Balance balance(uint32_t apart_percent) const;
+  void look_at(BlockId block, const metadata::BlockRow& row,
+               const placement::FailureDomains& domains, repair::Balance& balance);
+  void note_need(BlockId block, const repair::Need& need);
   repair::Need need_of(BlockId block, const metadata::BlockRow& row) const;
   std::vector<proto::AbsenceReport> absences() const;
   Task<> forget_empty();
@@ -168,7 +183,8 @@ class Repair final : public LeaderLoopWith<RepairTerm> {
   void review();
   bool is_abandoned(BlockId block, const Given& given) const;
   void finish(BlockId block, const Given& given);
-  void dispatch(size_t looks_max);
+  // True if blocks have left the queue, and it was not looked at to its end.
+  bool dispatch(size_t looks_max);
   bool give(BlockId block, int rank);
   bool has_capacity(const repair::Need& need, NodeId worker) const;
   std::vector<repair::Target> targets_of(BlockId block, const metadata::BlockRow& row,

@@ -1,14 +1,15 @@
 #include "nodes/metadata/leader/shard_comparison.h"
 
+#include <algorithm>
 #include <map>
 
 #include "core/base/mutation.h"
 #include "core/proto/cluster.pb.h"
+#include "core/repair/rows.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kRowsMax = 20'000;
 constexpr int kDoubtfulMax = 1000;
 
 using metadata::BlockRow;
@@ -56,56 +57,45 @@ void compare_block(BlockId id, const BlockRow& row, NodeId node, const Named& na
   }
 }
 
-bool is_known(const metadata::Tables& tables, NodeId node, const proto::ReportedShard& shard) {
-  const auto row = tables.block(BlockId(shard.block()));
-  return row && shard.shard() < row->shards.size() && row->shards[shard.shard()].node == node &&
-         row->generation == Generation(shard.generation());
-}
-
-std::vector<metadata::StrayShard> unknown_in(const metadata::Tables& tables,
-                                             const proto::ShardReportRequest& page) {
-  std::vector<metadata::StrayShard> unknown;
-  for (const auto& shard : page.shards()) {
-    if (is_known(tables, NodeId(page.node()), shard)) continue;
-    unknown.push_back({.block = BlockId(shard.block()),
-                       .index = shard.shard(),
-                       .generation = Generation(shard.generation()),
-                       .until = {}});
-  }
-  return unknown;
-}
-
-void compare_rows(const metadata::Tables& tables, const proto::ShardReportRequest& page,
-                  proto::ShardReportReply& reply) {
-  const NodeId node(page.node());
-  const uint64_t end = page.last() ? UINT64_MAX : page.upto();
-  if (page.after() >= end) return;
-  const Named named = named_in(page);
-  size_t rows = 0;
-  uint64_t seen = page.after();  // all rows of blocks up to here were looked at
-  for (auto at = tables.rows().seek(metadata::key::block(BlockId(page.after() + 1))); at.valid();
-       at.next()) {
-    const auto key = metadata::key::parse(at.key());
-    if (!key || key->id > end) return;
-    if (++rows > kRowsMax || reply.doubtful_size() >= kDoubtfulMax) {
-      // Of the id that comes next nothing was looked at, unless it is that of the last one.
-      if (key->id > seen + 1) return reply.set_checked(key->id - 1);
-    }
-    seen = key->id;
-    if (key->tag != metadata::Tag::kBlock) continue;
-    const auto row = metadata::decode<BlockRow>(at.value());
-    if (row) compare_block(BlockId(key->id), *row, node, named, reply);
-  }
-}
-
 }  // namespace
 
-std::vector<metadata::StrayShard> compare(const metadata::Tables& tables,
+bool takes_more_doubts(const proto::ShardReportReply& reply) {
+  return reply.doubtful_size() < kDoubtfulMax;
+}
+
+std::vector<metadata::StrayShard> compare(const metadata::StateMachine& state,
                                           const proto::ShardReportRequest& page,
+                                          metadata::RowBudget budget,
                                           proto::ShardReportReply& reply) {
-  auto unknown = unknown_in(tables, page);
-  reply.set_unknown(unknown.size());
-  compare_rows(tables, page, reply);
+  const NodeId node(page.node());
+  const uint64_t resumed = reply.checked();
+  const BlockId after(std::max(page.after(), resumed));
+  const BlockId end(page.last() ? UINT64_MAX : page.upto());
+  Named named = named_in(page);
+  const auto strike_known = [&](BlockId id, const BlockRow& row) {
+    for (uint32_t i = 0; i < row.shards.size(); ++i)
+      if (row.shards[i].node == node) named.erase({id.value, i, row.generation.value});
+  };
+  // The page before may have ended between two shards of one block.
+  if (const auto row = state.tables().block(after)) strike_known(after, *row);
+  const auto visit = [&](BlockId id, const BlockRow& row) {
+    compare_block(id, row, node, named, reply);
+    strike_known(id, row);
+    if (!takes_more_doubts(reply)) budget.end();
+  };
+  const BlockId checked = repair::visit_blocks(state, after, budget, visit, end);
+  reply.set_checked(checked.value);
+
+  std::vector<metadata::StrayShard> unknown;
+  for (const auto& [name, checksum] : named) {
+    const auto& [block, index, generation] = name;
+    if (block > resumed && (!checked || block <= checked.value))
+      unknown.push_back({.block = BlockId(block),
+                         .index = index,
+                         .generation = Generation(generation),
+                         .until = {}});
+  }
+  reply.set_unknown(reply.unknown() + unknown.size());
   return unknown;
 }
 

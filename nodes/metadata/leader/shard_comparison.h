@@ -5,7 +5,8 @@
 
 #include <vector>
 
-#include "core/namespace/store/tables.h"
+#include "core/namespace/state_machine.h"
+#include "core/namespace/store/row_budget.h"
 
 namespace dogfs::proto {
 class ReportedShard;
@@ -16,10 +17,14 @@ class ShardReportRequest;
 namespace dogfs::nodes {
 
 // Doubtful are shards that the server should hold, soundly, and does not name, and those that it
-// names and are taken for lost. Looks at a bounded number of rows; then `checked` says how far.
-// Gives those shards that no row seems to name.
-std::vector<metadata::StrayShard> compare(const metadata::Tables& tables,
+// names and are taken for lost. Goes on behind the reply's `checked`, for as long as the budget
+// lasts. Afterwards `checked` says how far it came; 0: to the end of the page. Returns the shards
+// of that part which no row seems to name.
+std::vector<metadata::StrayShard> compare(const metadata::StateMachine& state,
                                           const proto::ShardReportRequest& page,
+                                          metadata::RowBudget budget,
                                           proto::ShardReportReply& reply);
+// Whether the reply has room for further doubts.
+bool takes_more_doubts(const proto::ShardReportReply& reply);
 
 }  // namespace dogfs::nodes

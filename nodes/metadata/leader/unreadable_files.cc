@@ -15,8 +15,7 @@ namespace {
 using metadata::EntryKind;
 using metadata::Tag;
 
-constexpr Duration kScanPause = 2ms;
-constexpr size_t kScannedPerTurn = 5000;
+constexpr int kRestPerScan = 4;        // times as long as the scans took
 constexpr size_t kFileRowsMax = 1000;  // more than kFilesMax: other groups name some of these files
 
 }  // namespace
@@ -26,7 +25,10 @@ Task<> UnreadableFiles::turn(Term term) {
   const metadata::SlotRange own = group_.state().tables().group().slots;
   for (const BlockId block : of_all_groups_)
     if (!own.contains(slot_of(block))) blocks.insert(block);
-  if (blocks != blocks_) co_await find(term, std::move(blocks));
+  if (blocks == blocks_ || (!blocks.empty() && env_.now() < next_scan_)) co_return;
+  const Instant begun = env_.now();
+  co_await find(term, std::move(blocks));
+  next_scan_ = env_.now() + kRestPerScan * (env_.now() - begun);
 }
 
 Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
@@ -89,11 +91,11 @@ Task<> UnreadableFiles::scan(Term term, Visit visit) {
   for (std::string next;;) {
     const auto& rows = group_.state().tables().rows();
     auto at = rows.seek(next);
-    for (size_t i = 0; i < kScannedPerTurn && at.valid(); ++i, at.next())
+    for (const auto budget = group_.budget(); budget.left() && at.valid(); at.next())
       if (const auto key = metadata::key::parse(at.key())) visit(*key, at.value());
     if (!at.valid()) co_return;
     next = at.key();
-    co_await env_.sleep(kScanPause);
+    co_await rest();
     if (!group_.leads(term)) co_return;
   }
 }

@@ -30,6 +30,7 @@ class UnreadableFilesTerm {
   };
   std::set<BlockId> blocks_;  // the blocks that `paths_` was computed for
   std::vector<std::string> paths_;
+  Instant next_scan_{};
   std::map<InodeId, Place> places_;  // of files, and of the directories above
 };
 

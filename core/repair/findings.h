@@ -1,0 +1,38 @@
+#pragma once
+// Findings: the blocks that are in trouble or should move, by the kind of their trouble. The entry
+// of one block is replaced when that block is looked at again, so the sums need no pass over all
+// blocks. A sound block takes no memory. Pure.
+
+#include <map>
+
+#include "core/base/ids.h"
+#include "core/namespace/store/block_set.h"
+#include "core/repair/need.h"
+
+namespace dogfs::repair {
+
+// Sets of blocks under keys. No set is empty.
+template <class Key>
+using BlocksBy = std::map<Key, metadata::BlockSet>;
+
+struct Findings {
+  // Adds the block to one of the sets below.
+  void add(metadata::BlockSet& set, BlockId block) {
+    set.insert(block);
+    all.insert(block);
+  }
+  // Takes the block out of all sets, or only out of the queue.
+  void forget(BlockId block);
+  void unqueue(BlockId block);
+
+  metadata::BlockSet all;
+  // These count for the members of proto::RepairReport with the same names.
+  metadata::BlockSet blocks, damaged, lost, unreadable, moving, exposed, failing, without_place,
+      without_room;
+  BlocksBy<int> by_margin;  // readable blocks that lack a shard
+  BlocksBy<NodeId> on_dead_server;
+  BlocksBy<int> queue;              // by rank, then by age
+  std::map<BlockId, Target> moves;  // of queued blocks that lack nothing
+};
+
+}  // namespace dogfs::repair
