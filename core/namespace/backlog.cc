@@ -7,23 +7,6 @@
 namespace dogfs::metadata {
 namespace {
 
-// `bytes` of each shard.
-void add_placed(const std::vector<ShardRow>& shards, Generation generation, uint64_t bytes,
-                std::vector<GarbageShard>& out) {
-  for (uint32_t i = 0; i < shards.size(); ++i) {
-    if (!shards[i].node) continue;
-    out.push_back({.index = i, .node = shards[i].node, .generation = generation, .bytes = bytes});
-  }
-}
-
-uint64_t part_of(uint64_t length, uint64_t k) { return (length + k - 1) / k; }
-
-void add_former(const BlockRow& row, const FormerRow& former, std::vector<GarbageShard>& out) {
-  const bool log = former.generation == kLogGeneration;
-  const uint64_t bytes = part_of(row.length, log ? 1 : row.append->target.data_shards());
-  add_placed(former.shards, former.generation, bytes, out);
-}
-
 GarbageBlock garbage_of(BlockId id, const BlockRow& row, const OutboxRow& waiting) {
   GarbageBlock out{.block = id,
                    .generation = row.generation,
@@ -32,11 +15,8 @@ GarbageBlock garbage_of(BlockId id, const BlockRow& row, const OutboxRow& waitin
                    .waste = waiting.waste,
                    .clock = {},
                    .ordered = row.state == BlockState::kOrdered,
-                   .shards = {}};
+                   .shards = garbage_shards(row)};
   if (waiting.waste != Waste::kUnsaid) out.clock = waiting.clock;
-  add_placed(row.shards, row.generation, part_of(row.length, row.policy.data_shards()), out.shards);
-  if (!row.append) return out;
-  for (const FormerRow& former : row.append->former) add_former(row, former, out.shards);
   return out;
 }
 
@@ -77,7 +57,7 @@ std::vector<FormerBlock> StateMachine::formers(BlockId after, size_t limit) cons
       one.placement_version = row->placement_version;
       one.clock = former.clock;
       one.ordered = former.ordered;
-      add_former(*row, former, one.shards);
+      one.shards = former_shards(*row, former);
     }
   }
   return out;

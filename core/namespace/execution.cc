@@ -30,6 +30,15 @@ bool is_of_root_group(const Operation& operation) {
                    RemoveSchedule, RecordSnapshotRun, RecordBackupRun>(operation);
 }
 
+// A client may have heard of a larger inline size than this group has yet.
+Response execute_unless_limit_changes(Tables& tables, const EntryContext& entry,
+                                      const Command& command) {
+  Response response = execute_command(tables, entry, command);
+  if (!response && response.error().is(Code::kTooLarge))
+    require_readable(tables.local(), key::tunables());
+  return response;
+}
+
 struct Rehearsal {
   Response response;
   uint64_t order = 0;
@@ -53,7 +62,7 @@ std::optional<Hindrance> run_jointly(const Tables& tables, EntryContext entry,
   out.order = entry.order = std::max(entry.order, sources.latest_order() + 1);
   return hindrance_of([&] {
     require_readable(tables, key::settings());
-    out.response = execute_command(view.tables(), entry, command);
+    out.response = execute_unless_limit_changes(view.tables(), entry, command);
     out.writes = distribute(view);
     if (out.needed != nullptr) *out.needed = sources.used();
   });
@@ -107,7 +116,7 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
 
   Response response;
   const auto hindrance =
-      write_alone(tables, [&] { response = execute_command(tables, entry, command); });
+      write_alone(tables, [&] { response = execute_unless_limit_changes(tables, entry, command); });
   if (!hindrance) return response;
   if (hindrance->elsewhere && command.route && command.route->referrals < Route::kReferralsMax)
     return *hindrance->elsewhere;

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include "core/base/digest.h"
 #include "core/base/mutation.h"
 #include "core/placement/failure_domains.h"
 #include "core/placement/room.h"
@@ -44,6 +45,22 @@ Balance::Balance(const placement::ClusterMap& map, const std::map<NodeId, Space>
   emptiest_.resize(servers_.size());
   std::iota(emptiest_.begin(), emptiest_.end(), 0);
   sort();
+}
+
+bool Balance::is_uneven() const {
+  return apart_permille_ > 0 && !servers_.empty() &&
+         servers_[emptiest_.front()].permille + apart_permille_ <
+             servers_[emptiest_.back()].permille;
+}
+
+uint64_t Balance::signs() const {
+  Digest digest;
+  for (const Server& server : servers_) {
+    const bool has_room = room_in(server.space, limits::kBlockBytesMax) != placement::Room::kNone;
+    digest.add(server.space.capacity_bytes)
+        .add(has_room && !is_uneven() ? UINT64_MAX : server.permille);
+  }
+  return digest.value();
 }
 
 void Balance::sort() {

@@ -30,6 +30,10 @@ class Balance {
   // The move that helps most. Only for a sealed block without logs that has all shards, and on live
   // servers.
   std::optional<Target> move_for(const metadata::BlockRow& row);
+  // Some server is so much fuller than another that shards may move.
+  bool is_uneven() const;
+  // A digest that changes when the servers' use has changed enough to allow other moves.
+  uint64_t signs() const;
 
  private:
   struct Server {

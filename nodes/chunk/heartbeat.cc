@@ -38,6 +38,8 @@ constexpr Duration kCountAgainEvery = 10min;
 constexpr int kBlocksToldMax = 64;
 constexpr size_t kReportPage = 1000;
 constexpr size_t kDeletesAtOnce = 16;  // they share the syncs of the directory
+constexpr size_t kDeletesWithoutRest = 64;
+constexpr int kRestPerDelete = 7;  // times as long as the deletions took
 static_assert(kReportPage <= limits::kListPageMax);
 
 // Refusals that no waiting changes.
@@ -414,11 +416,15 @@ Task<> Heartbeat::delete_ordered() {
     const auto orders = ordered_;
     while (env_.buggify(kOrderHeldUp)) co_await env_.sleep(kHoldUpStep);
     for (auto next = orders.begin(); next != orders.end();) {
+      const Instant begun = env_.now();
       co_await nursery(env_, [&](Nursery& children) {
         for (size_t i = 0; i < kDeletesAtOnce && next != orders.end(); ++i, ++next)
           children.spawn(delete_shard(next->first, next->second));
         return children.join();
       });
+      // A mass removal leaves most of the disks' time to clients.
+      if (orders.size() > kDeletesWithoutRest && parts_.clients.recent())
+        co_await env_.sleep(std::min<Duration>(kRestPerDelete * (env_.now() - begun), kInterval));
     }
   }
 }

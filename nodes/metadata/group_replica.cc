@@ -46,7 +46,8 @@ GroupReplica::GroupReplica(const Shared& shared, MetadataGroup& hosted, Metadata
       unreadable_files(shared.env, group, repair),
       trash(shared.env, group, deletion),
       exports(shared.env, group),
-      chunk_work({group, deletion, append_tasks, compaction, repair, orphans, adoption, rollback}),
+      chunk_work(shared.env,
+                 {group, deletion, append_tasks, compaction, repair, orphans, adoption, rollback}),
       participant(shared.env, group, shared.directory, exports),
       coordinator(shared.env, group, shared.directory),
       read_server(shared.env, group, shared.directory, exports),
@@ -286,7 +287,8 @@ Task<Result<std::string>> GroupReplica::block_rows(proto::BlockRowsRequest reque
     reply.add_blocks(block.value);
     reply.add_rows(metadata::encode(row));
   };
-  reply.set_next(repair::visit_blocks(group.state(), BlockId(request.after()), add).value);
+  reply.set_next(
+      repair::visit_blocks(group.state(), BlockId(request.after()), group.budget(), add).value);
   reply.set_last_slot(group.state().tables().group().slots.last);
   co_return reply.SerializeAsString();
 }

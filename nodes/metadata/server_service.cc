@@ -114,7 +114,8 @@ Task<Result<void>> ServerService::look_at_blocks(Outlook& outlook) {
 Task<Result<void>> ServerService::visit_blocks(repair::VisitBlock add) {
   const Term term = group_.term();
   const metadata::SlotRange slots = group_.state().tables().group().slots;
-  for (BlockId after; (after = repair::visit_blocks(group_.state(), after, add));) {
+  for (BlockId after;
+       (after = repair::visit_blocks(group_.state(), after, group_.budget(), add));) {
     co_await env_.sleep(kPauseBetweenPages);
     if (!group_.leads(term)) co_return fail(new_leader());
   }

@@ -100,6 +100,7 @@ class AloneGuard final : public RowGuard {
     if (counted_locked_) hinder({.locked = true});
     for (const auto& [key, before] : undo_) {
       if (key::tag_of(key) == Tag::kSettings) {
+        require_readable(tables_, key::tunables());
         if (differ_in_shared(*decode<SettingsRow>(*before.value), tables_.settings())) hinder({});
       } else if (!tables_.locks().empty()) {
         const auto row = before.value ? *before.value : tables_.rows().find(key);
@@ -192,10 +193,7 @@ std::optional<Hindrance> write_alone(Tables& tables, const std::function<void()>
 std::optional<Hindrance> read_alone(const Tables& tables, const std::function<void()>& work,
                                     bool stale) {
   const AloneGuard guard(tables, stale);
-  return hindrance_of([&] {
-    if (!stale && !tables.locks().empty()) require_readable(tables, key::settings());
-    work();
-  });
+  return hindrance_of(work);
 }
 
 }  // namespace dogfs::metadata

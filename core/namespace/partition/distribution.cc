@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/partition/credits.h"
 #include "core/namespace/partition/row_locks.h"
@@ -245,6 +246,7 @@ class Distributor {
   // locked together with a new id.
   std::vector<KeyInterval> locks_of(const Change& change) const {
     const key::Parsed key = *key::parse(change.former.key);
+    if (key.tag == Tag::kSettings) return locks_of_settings();
     const auto is_given_here = [&](InodeId id) {
       return view_.is_fresh({id.value, Tag::kDirectory, {}}) &&
              sources_.own().group().slots.contains(slot_of(id));
@@ -260,6 +262,16 @@ class Distributor {
     if (by_directory) return {{keys_of(id), keys_of(last_like(id))}};
     const FileHandle file = file_in(key);
     return {{key::file(file), key::file({file.home, last_like(file.file)})}};
+  }
+
+  // Every write waits at the row of the settings, so few changes lock the row itself.
+  std::vector<KeyInterval> locks_of_settings() const {
+    const SettingsRow& before = sources_.own().settings();
+    const KeyInterval row = KeyInterval::of(key::settings());
+    if (before.settings.cluster_version < kAgingVersion) return {row};
+    const KeyInterval tunables = KeyInterval::of(key::tunables());
+    if (differ_in_rules(before, tables_.settings())) return {row, tunables};
+    return {tunables};
   }
 
   // The log entry chooses the index in such a name, so all names with its clock are locked.
@@ -302,6 +314,7 @@ class Distributor {
 
   // The view may have a participant's trash clock, which must not enter this group's settings.
   void add_settings(const Change& change) {
+    require_readable(sources_.own(), key::tunables());
     const SettingsRow before = *decode<SettingsRow>(*change.former.value);
     SettingsRow now = tables_.settings();
     if (now.trash_clock == before.trash_clock)

@@ -5,6 +5,7 @@
 
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/pack_path.h"
+#include "core/namespace/partition/row_locks.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/step_size.h"
 #include "core/namespace/store/hidden_names.h"
@@ -44,6 +45,7 @@ bool JointView::is_fresh(const key::Parsed& key) const {
 void JointView::read(const std::string& key) {
   if (known_.contains(key)) return;
   const auto parsed = key::parse(key);
+  if (!parsed && key == key::tunables()) require_readable(sources_.own(), key);
   if (!parsed || is_fresh(*parsed)) return;
   const InodeId id(parsed->id);
   if (parsed->tag == Tag::kShared)

@@ -37,7 +37,6 @@ void require_sum_readable(const Tables& tables, InodeId directory) {
 
 void require_covered(const Tables& tables, const Moment& moment) {
   if (moment.since && !tables.journal().covers(*moment.since)) hinder({.changed = true});
-  if (!moment.stale) require_readable(tables, key::settings());
 }
 
 void require_steady(const Tables& tables, const Moment& moment, std::string_view begin,

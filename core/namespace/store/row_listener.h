@@ -15,6 +15,7 @@ class RowListener {
   // middle of a log entry, so the listener must not read the tables.
   virtual void row_changed(const key::Parsed& key, std::string_view value, int sign) = 0;
   // A split, an import or a Raft snapshot has replaced all rows, without calls of row_changed().
+  // A new cluster version or incarnation counts as that, too.
   virtual void rows_replaced() = 0;
 
  protected:

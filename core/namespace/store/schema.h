@@ -408,6 +408,7 @@ bool peek_directory_name(std::string_view bytes);
 bool peek_pack(std::string_view bytes);
 bool peek_packs(std::string_view bytes);
 // Likewise whether a block row has what blocks of appends carry, and whether it is of a pack.
+BlockState peek_block_state(std::string_view bytes);
 bool peek_append(std::string_view bytes);
 bool peek_pack_block(std::string_view bytes);
 bool peek_held(std::string_view bytes);

@@ -255,6 +255,12 @@ bool peek_held(std::string_view bytes) {
   return (bytes[content ? 2 : 1] & kBlockStateBits) == kHeldState;
 }
 
+BlockState peek_block_state(std::string_view bytes) {
+  const bool content = (bytes[1] & kBlockStateBits) == kContentState;
+  return peek_held(bytes) ? BlockState::kSealed
+                          : static_cast<BlockState>(bytes[content ? 2 : 1] & kBlockStateBits);
+}
+
 bool peek_append(std::string_view bytes) { return (bytes[1] & kAppendBit) != 0; }
 bool peek_pack_block(std::string_view bytes) { return (bytes[1] & kPackBit) != 0; }
 

@@ -23,6 +23,7 @@
 #include "core/namespace/api/objects/bucket_settings.h"
 #include "core/namespace/api/queries.h"
 #include "core/namespace/store/btree.h"
+#include "core/namespace/store/garbage_index.h"
 #include "core/namespace/store/groups/change_journal.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/row_guard.h"
@@ -55,6 +56,8 @@ class Tables {
   uint64_t blocks_given_out() const;
   std::optional<OutboxRow> outbox(Slot slot, OutboxKind kind, uint64_t id) const;
   const SettingsRow& settings() const { return settings_; }
+  // Unlike settings(), it waits for a transaction that changes the settings.
+  uint64_t trash_seconds() const;
   bool created() const { return static_cast<bool>(settings_.settings.cluster); }
   const placement::ClusterMap& map() const { return local().map_; }
   const placement::Strategy& strategy() const;
@@ -171,6 +174,7 @@ class Tables {
   bool space_adds_up() const;
   // Keys of the outbox rows that RemoveStep works on, and of those of garbage per slot.
   const std::set<std::string>& removals() const { return backlog(removals_); }
+  const GarbageIndex& garbage() const { return garbage_; }
   const std::map<Slot, uint64_t>& garbage_slots() const { return garbage_slots_; }
   const std::map<FileHandle, OpenUpload>& uploads() const { return uploads_; }  // all leases
   size_t leases(LeaseKind kind) const { return leases_[std::to_underlying(kind)]; }
@@ -409,6 +413,7 @@ class Tables {
   // Copies of rows and names count in the group that owns them.
   bool counts_all() const { return own_ != nullptr || !partitioned(); }
   bool counts_name(InodeId directory, std::string_view name) const;
+  bool leaves_full_slot(InodeId parent, Slot full) const;
   Slot slot_before_split(InodeId parent, std::string_view name);
   bool counts_name_of(InodeId directory) const;
   bool counts_row(const key::Parsed& key) const;
@@ -473,6 +478,7 @@ class Tables {
   SpaceSums space_;
   std::set<std::string> removals_;
   std::map<Slot, uint64_t> garbage_slots_;
+  GarbageIndex garbage_;
   std::map<FileHandle, OpenUpload> uploads_;
   std::array<size_t, kLeaseKindNames.size()> leases_{};
   std::map<ClientId, SessionRow> sessions_;

@@ -76,6 +76,7 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
       return account_old_versions(parsed, value, sign);
     case Tag::kOutbox: return account_outbox(parsed, sign);
     case Tag::kBlock:
+      garbage_.account(BlockId(parsed.id), value, sign);
       account_append(BlockId(parsed.id), value, sign);
       return account_pack_block(BlockId(parsed.id), value, sign);
     case Tag::kReferrer: return account_referrer(BlockId(parsed.id), value, sign);

@@ -17,6 +17,10 @@
 namespace dogfs::nodes {
 namespace {
 
+// After so many budgets the chunk server sends the rest of its page again.
+constexpr int kBudgetsPerReportPage = 16;
+constexpr Duration kRestInReportPage = 5ms;
+
 Testimony testimony_of(const proto::HeartbeatRequest& request) {
   constexpr uint32_t kIncarnationMax = (1u << kIncarnationBits) - 1;
   const proto::LogMark& mark = request.furthest();
@@ -79,7 +83,7 @@ bool ChunkWork::wants_heartbeats() const {
 
 bool ChunkWork::awaits(NodeId node) const {
   // Mutant M421: no chunk server is called for the deletion of orphans alone.
-  return !parts_.deletion.orders_for(node, 1).empty() ||
+  return parts_.deletion.has_orders_for(node) ||
          (!parts_.orphans.orders_for(node, 1).empty() && !MUTANT("M421")) ||
          parts_.append_tasks.has_work_for(node) || parts_.compaction.has_work_for(node) ||
          parts_.repair.has_work_for(node) || parts_.rollback.awaits(node);
@@ -97,17 +101,26 @@ std::optional<proto::LogMark> ChunkWork::vouched_mark() const {
 }
 
 Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReportRequest page) {
-  const metadata::Tables& tables = parts_.group.state().tables();
-  if (!tables.group().slots.contains(slot_of(BlockId(page.after() + 1))))
+  const metadata::StateMachine& state = parts_.group.state();
+  const metadata::SlotRange slots = state.tables().group().slots;
+  if (!slots.contains(slot_of(BlockId(page.after() + 1))))
     co_return fail(Code::kUnavailable, "the group has just been split; report again");
-  const uint64_t cut_at = cut_to_slots(page, tables.group().slots);
+  const uint64_t cut_at = cut_to_slots(page, slots);
+  const Term term = parts_.group.term();
   proto::ShardReportReply reply;
   const NodeId node(page.node());
   Testimony testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
-  for (const auto& orphan : compare(tables, page, reply)) {
-    // Mutant M420: reports raise no suspicion against a shard whose block has no row.
-    if (!MUTANT("M420") || tables.block(orphan.block)) parts_.orphans.suspect(node, orphan);
-    testimony.blocks.push_back(orphan.block);
+  for (int budgets = 1;; ++budgets) {
+    for (const auto& orphan : compare(state, page, parts_.group.budget(), reply)) {
+      // Mutant M420: reports raise no suspicion against a shard whose block has no row.
+      if (!MUTANT("M420") || state.tables().block(orphan.block))
+        parts_.orphans.suspect(node, orphan);
+      testimony.blocks.push_back(orphan.block);
+    }
+    if (reply.checked() == 0 || budgets == kBudgetsPerReportPage || !takes_more_doubts(reply))
+      break;
+    co_await env_.sleep(kRestInReportPage);
+    if (!parts_.group.leads(term) || state.tables().group().slots != slots) break;
   }
   if (reply.checked() == 0) reply.set_checked(cut_at);
   CO_TRY_VOID(co_await parts_.rollback.hear(std::move(testimony)));

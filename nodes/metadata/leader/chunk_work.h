@@ -40,7 +40,7 @@ class ChunkWork {
     Adoption& adoption;
     RollbackGuard& rollback;
   };
-  explicit ChunkWork(const Parts& parts) : parts_(parts) {}
+  ChunkWork(Env& env, const Parts& parts) : env_(env), parts_(parts) {}
 
   // Passes the heartbeat's testimony to the RollbackGuard. Errors of RollbackGuard::hear.
   Task<Result<void>> hear(proto::HeartbeatRequest request);
@@ -67,6 +67,7 @@ class ChunkWork {
   // Returns how many of the verdicts the server need not send again.
   Task<size_t> record_verdicts(NodeId node, std::vector<metadata::ShardVerdict> verdicts);
 
+  Env& env_;
   const Parts parts_;
   std::set<NodeId> verdicts_in_doubt_;  // servers whose last verdicts were not confirmed
 };

@@ -40,6 +40,7 @@ Task<> Trash::turn(Term term) {
       env_.log().debug("trash: {}", step.error());
     const auto* taken = step ? std::get_if<metadata::StepTaken>(&*step) : nullptr;
     more = taken != nullptr && taken->more;
+    if (more) co_await rest();
   }
 }
 

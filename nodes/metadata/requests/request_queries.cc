@@ -3,6 +3,7 @@
 #include "core/env/nursery.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/own_view.h"
+#include "core/namespace/partition/row_locks.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/partition/coordinator.h"
 #include "nodes/metadata/partition/joint_reader.h"
@@ -124,7 +125,12 @@ std::optional<Result<rpc::Reply>> RequestService::answer_alone(rpc::Peer& peer,
   }
   if (!question.route) return tell(fail(metadata::needs_route()), true);
   metadata::QueryResponse response;
-  const auto answer_here = [&] { response = answer(state, peer, question); };
+  const auto answer_here = [&] {
+    response = answer(state, peer, question);
+    // Reads pass a lock on the settings, unless they may need the coming cluster version.
+    if (!stale && !response && response.error().is(Code::kUnsupported))
+      metadata::require_readable(state.tables(), metadata::key::settings());
+  };
   std::optional<metadata::Spread> spread;
   auto hindrance = metadata::read_alone(
       state.tables(),

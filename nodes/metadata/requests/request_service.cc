@@ -4,6 +4,7 @@
 #include "core/env/nursery.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/read_ahead.h"
+#include "core/namespace/partition/row_locks.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/namespace_codec.h"
@@ -157,6 +158,9 @@ void RequestService::execute_when_current(Pending pending) {
 
 Result<void> RequestService::authorise(const metadata::StateMachine& view, const rpc::Peer& peer,
                                        metadata::Command& command) {
+  // The command may need the cluster version that a transaction is about to bring.
+  if (const metadata::Tables& own = parts_.group.state().tables(); !own.locks().empty())
+    metadata::require_readable(own, metadata::key::settings());
   TRY_VOID(gatekeeper_.clear(view, peer, command));
   TRY_VOID(capability::Issuer(parts_.env.trust(), view.tables(), peer.principal)
                .check(command.operation));

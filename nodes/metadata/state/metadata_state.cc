@@ -1,5 +1,6 @@
 #include "nodes/metadata/state/metadata_state.h"
 
+#include <tuple>
 #include <utility>
 
 #include "core/namespace/api/cluster_version.h"
@@ -15,6 +16,12 @@ Result<void> check_understood(const metadata::ClusterSettings& settings, uint32_
   if (settings.cluster_version <= newest) return {};
   return fail(Code::kUnsupported, "the cluster is at version {}, this build understands {}",
               settings.cluster_version, newest);
+}
+
+// When these change, any row may call for other background work.
+auto rules_in_force(const metadata::Tables& tables) {
+  const metadata::SettingsRow& row = tables.settings();
+  return std::tuple(row.settings.cluster_version, row.settings.incarnation, row.importing);
 }
 
 class FrozenMetadata final : public ReplicatedState::Frozen {
@@ -70,9 +77,11 @@ Result<Buffer> MetadataState::apply(LogIndex index, const Buffer& command) {
       metadata::version_of(decoded) > newest_version_)
     return fail(Code::kUnsupported, "a command that this build does not know");
   const uint64_t user_changes = machine_.tables().user_changes();
+  const auto rules_before = rules_in_force(machine_.tables());
   const uint64_t rows_before = rows_read_->all;
   const metadata::Response response = machine_.apply(index, decoded);
   rows_read_->applying += rows_read_->all - rows_before;
+  if (rules_in_force(machine_.tables()) != rules_before) machine_.tables().tell(nullptr);
   attach();  // a split or an import makes new tables
   TRY_VOID(check_understood(machine_.settings(), newest_version_));
   users_.applied(decoded.operation);

@@ -164,6 +164,7 @@ Result<LocalCluster> LocalCluster::create(const fs::path& directory,
   cluster.secure_ = shape.secure;
   cluster.inline_bytes_ = shape.inline_bytes;
   cluster.rebuild_after_seconds_ = shape.rebuild_after_seconds;
+  cluster.delete_after_seconds_ = shape.delete_after_seconds;
   cluster.lease_drift_percent_ = shape.lease_drift_percent;
   cluster.block_bytes_ = shape.block_bytes == 0 ? limits::kBlockBytesDefault : shape.block_bytes;
   TRY(addresses, addresses_of(shape));
@@ -404,6 +405,7 @@ Result<void> LocalCluster::write_server_config(const LocalNode& node, bool repla
     config["block_bytes"] = block_bytes_;
     if (inline_bytes_) config["inline_bytes"] = *inline_bytes_;
     if (rebuild_after_seconds_) config["rebuild_after_seconds"] = *rebuild_after_seconds_;
+    if (delete_after_seconds_) config["delete_after_seconds"] = *delete_after_seconds_;
     if (lease_drift_percent_) config["lease_drift_percent"] = *lease_drift_percent_;
     std::error_code error;
     if (!fs::exists(founded_file(node), error)) {

@@ -49,7 +49,8 @@ struct LocalClusterShape {
   bool secure = false;
   // Where the servers are, metadata servers first; empty: on loopback, each on a free port.
   std::vector<Address> addresses;
-  std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
+  std::optional<uint64_t> lease_drift_percent;        // absent: the leader has no lease
+  std::optional<uint64_t> delete_after_seconds = {};  // for benchmarks; not kept in cluster.json
 };
 
 class LocalCluster {
@@ -124,6 +125,7 @@ class LocalCluster {
   bool secure_ = false;
   std::optional<uint32_t> inline_bytes_;
   std::optional<uint64_t> rebuild_after_seconds_;
+  std::optional<uint64_t> delete_after_seconds_;
   std::optional<uint64_t> lease_drift_percent_;
   std::vector<LocalNode> nodes_;
   std::optional<Home> home_;  // where cluster.json was written; older ones do not say

@@ -53,6 +53,7 @@ void read_metadata_keys(const Settings& settings, ServerConfig& config) {
     founding.inline_bytes = static_cast<uint32_t>(*bytes);
   config.lease_drift_percent = settings.optional_number("lease_drift_percent", {0, 1000});
   config.rebuild_after_seconds = settings.optional_number("rebuild_after_seconds");
+  config.delete_after_seconds = settings.optional_number("delete_after_seconds");
   config.suspect_after_seconds = settings.optional_number("suspect_after_seconds");
   config.dead_after_seconds = settings.optional_number("dead_after_seconds");
   config.replace_after_seconds = settings.optional_number("replace_after_seconds");
@@ -146,6 +147,7 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
   options.memory_limit_bytes = memory_limit_bytes.value_or(0);
   if (replace_after_seconds)
     options.groups.replace_after = std::chrono::seconds(*replace_after_seconds);
+  if (delete_after_seconds) options.deletion.grace = std::chrono::seconds(*delete_after_seconds);
   if (rebuild_after_seconds)
     options.repair.rebuild_after = std::chrono::seconds(*rebuild_after_seconds);
   return options;

@@ -48,6 +48,7 @@ struct ServerConfig {
   std::optional<uint64_t> dead_after_seconds;       // likewise
   std::optional<uint64_t> replace_after_seconds;    // that a metadata server is silent
   std::optional<uint64_t> memory_limit_bytes;       // of a metadata server
+  std::optional<uint64_t> delete_after_seconds;     // that a block is garbage
   std::optional<uint64_t> repair_bytes_per_second;  // of a chunk server
   MasterKeyPlace master_key;
   std::vector<std::string> warnings;  // about the configuration itself, for the server's log

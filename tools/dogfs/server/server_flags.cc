@@ -106,6 +106,9 @@ Result<void> check_repair_settings(const ServerConfig& config) {
                 "--suspect-after, --dead-after and --rebuild-after can be ten years at most");
   if (config.replace_after_seconds == 0u || config.replace_after_seconds > kSecondsMax)
     return fail(Code::kInvalid, "--replace-after must be between 1s and ten years");
+  if (const auto grace = config.delete_after_seconds;
+      grace && (*grace < 30 || *grace > kSecondsMax))
+    return fail(Code::kInvalid, "--delete-after must be between 30s and ten years");
   const nodes::LivenessOptions times = config.metadata_options().liveness;
   if (times.suspect_after < 1s)
     return fail(Code::kInvalid,
@@ -141,6 +144,7 @@ Result<ServerConfig> config_of_flags(const ServerFlags& flags, bool metadata) {
   }
   for (const auto& [text, time] : {std::pair(flags.rebuild_after, &config.rebuild_after_seconds),
                                    std::pair(flags.suspect_after, &config.suspect_after_seconds),
+                                   std::pair(flags.delete_after, &config.delete_after_seconds),
                                    std::pair(flags.dead_after, &config.dead_after_seconds),
                                    std::pair(flags.replace_after, &config.replace_after_seconds)}) {
     if (text.empty()) continue;
@@ -223,6 +227,9 @@ void add_metadata_flags(CLI::App& command, ServerFlags& flags) {
   command.add_option("--memory-limit", flags.memory_limit,
                      "Memory that this server may use, such as 16GiB. Near it, new files are "
                      "refused [default: that of the machine or the cgroup]");
+  command.add_option("--delete-after", flags.delete_after,
+                     "How long removed data stays on the disks, for reads that have begun. Use the "
+                     "same value on all metadata servers [default: 10m]");
   command.add_option("--suspect-after", flags.suspect_after,
                      "A chunk server that is unresponsive for this time, such as 5s, gets no new "
                      "shards [default: 1.5 seconds]");

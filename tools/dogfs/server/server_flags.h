@@ -53,6 +53,7 @@ struct ServerFlags {
   std::optional<uint64_t> lease_drift_percent;
   std::string rebuild_after;  // empty: the default
   std::string suspect_after;  // likewise
+  std::string delete_after;   // likewise
   std::string dead_after;     // likewise
   std::string replace_after;  // likewise
   std::string memory_limit;   // likewise

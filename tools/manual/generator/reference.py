@@ -45,6 +45,7 @@ KEYS = {
         ("lease_drift_percent", "number", "As `--lease-drift-percent`"),
         ("suspect_after_seconds", "number", "As `--suspect-after`"),
         ("dead_after_seconds", "number", "As `--dead-after`"),
+        ("delete_after_seconds", "number", "As `--delete-after`"),
         ("rebuild_after_seconds", "number", "As `--rebuild-after`"),
         ("replace_after_seconds", "number", "As `--replace-after`"),
         ("memory_limit_bytes", "number", "As `--memory-limit`"),

@@ -39,8 +39,25 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
   return !has_settings || MUTANT("M170");
 }
 
+// One name in this group spares the question to all groups of a striped directory. In a transaction
+// the first of the group's names may have been erased.
+bool has_name_in_this_group(const Tables& tables, InodeId directory) {
+  if (tables.settings().settings.cluster_version < kAgingVersion ||
+      !tables.local().is_striped(directory))
+    return false;
+  std::string from;
+  for (int tries = 0; tries < 3; ++tries) {
+    const auto own = tables.first_own_entry(directory, from);
+    if (!own || is_hidden_name(own->name)) return false;
+    if (own->name != kOwnObject && tables.dentry(directory, own->name)) return true;
+    from = own->name + '\0';
+  }
+  return false;
+}
+
 // True if the directory above may be empty now.
 bool prune_live(Tables& tables, InodeId parent, std::string_view name, InodeId directory) {
+  if (has_name_in_this_group(tables, directory)) return false;
   const auto first = tables.next_entry(directory, "");
   const bool own = first && first->name == kOwnObject && first->dentry.kind == EntryKind::kFile;
   if (first && (!own || tables.next_entry(directory, kOwnObject))) return false;

@@ -93,7 +93,7 @@ Response delete_current(Tables& tables, const EntryContext& entry, const DeleteO
     const Use more{.entries = 1 + found.place.names.size() - found.place.directories.size()};
     TRY_VOID(check_quota(tables, found.place.deepest(), {.more = more, .less = lost}));
   }
-  if (!found.place.keeps_versions() && tables.settings().settings.trash_seconds > 0)
+  if (!found.place.keeps_versions() && tables.trash_seconds() > 0)
     TRY_VOID(move_object_to_trash(tables, entry, operation.name, *found.version));
   auto changed =
       add_delete_marker(tables, entry, found.place, operation.marker, operation.modified);

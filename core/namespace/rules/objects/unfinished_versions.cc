@@ -65,12 +65,11 @@ void begin_awaited_retention(const Tables& tables, const EntryContext& entry, In
     add_default_retention(tables, entry, bucket_above(tables, directory), row.attributes.labels);
 }
 
-std::vector<FileHandle> files_awaiting_claims(const Tables& tables) {
-  std::vector<FileHandle> out(tables.lingering().begin(), tables.lingering().end());
-  if (!tables.has_admission() || tables.settings().importing) return out;
-  for (const auto& [file, directory] : tables.unfinished())
-    if (lacks_claim_of_writer(*tables.file(file))) out.push_back(file);
-  return out;
+std::optional<Duration> pause_of_unclaimed_version(const Tables& tables, FileHandle file) {
+  if (!tables.has_admission() || !tables.unfinished().contains(file)) return std::nullopt;
+  const FileRow row = *tables.file(file);
+  if (!lacks_claim_of_writer(row)) return std::nullopt;
+  return std::chrono::seconds(row.posix.writer == kAppendWriter ? kAppendPauseSeconds : 0);
 }
 
 void finish_if_abandoned(Tables& tables, const EntryContext& entry, FileHandle file) {

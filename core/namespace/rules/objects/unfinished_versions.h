@@ -35,9 +35,9 @@ Result<> check_not_awaiting_retention(const Tables& tables, InodeId directory, c
 void begin_awaited_retention(const Tables& tables, const EntryContext& entry, InodeId directory,
                              std::span<const LabelChange> changes, FileRow& row);
 
-// The files for EndLingering, unless a mount claims them in time: removed files, and unfinished
-// versions whose writer may be gone.
-std::vector<FileHandle> files_awaiting_claims(const Tables& tables);
+// Present for an unfinished version whose writer may be gone. EndLingering finishes the version
+// after the time of a claim, and so much more.
+std::optional<Duration> pause_of_unclaimed_version(const Tables& tables, FileHandle file);
 void finish_if_abandoned(Tables& tables, const EntryContext& entry, FileHandle file);
 
 }  // namespace dogfs::metadata

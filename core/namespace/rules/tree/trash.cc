@@ -177,7 +177,7 @@ Result<> check_removed_by(const Asker* asker, const std::vector<std::string_view
 std::string remover_mark(const Asker& asker) { return remover(&asker) + '-'; }
 
 Result<bool> goes_to_trash(const Tables& tables, const Resolved& target) {
-  if (tables.settings().settings.trash_seconds == 0) return false;
+  if (tables.trash_seconds() == 0) return false;
   // The file stays under its other names.
   if (tables.serves_mounts() && target.entry->kind == EntryKind::kFile &&
       tables.file(target.entry->file())->posix.is_linked())

@@ -93,6 +93,8 @@ namespace key {
 
 std::string group(GroupId group) { return group_key(id_of_group(group), Tag::kGroup).take(); }
 
+std::string tunables() { return settings() + '\1'; }
+
 std::string shared(InodeId directory) { return group_key(directory.value, Tag::kShared).take(); }
 
 std::string shared(FileHandle file) {

@@ -174,6 +174,8 @@ std::string credit(GroupId group, InodeId directory);
 // No row has this key. A writer takes a shared lock on it for each directory whose sum it changes,
 // and for directory 0 to say that it names them all.
 std::string intent(InodeId directory);
+// No row has this key either. Every change of the settings locks it, from kAgingVersion on.
+std::string tunables();
 TransactionId transaction_of(std::string_view tail);
 // All keys with this id and tag, whose tails begin with `prefix`. It must not end in 0xff.
 KeyInterval all_of(uint64_t id, Tag tag, std::string_view prefix = {});

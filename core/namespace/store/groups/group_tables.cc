@@ -20,9 +20,10 @@
 namespace dogfs::metadata {
 namespace {
 
-// A split cannot cut a slot. So once a slot has this many inodes, new directories go to other
+// A split cannot cut a slot. So once a slot has this many inodes, new directories may go to other
 // slots.
 constexpr uint64_t kInodesOfFullSlot = 1 << 16;
+constexpr uint64_t kEntriesOfLargeTree = 256;
 
 template <class Row>
 Row unpacked(std::string_view bytes) {
@@ -64,6 +65,11 @@ const SharedDirectory* Tables::shared(InodeId directory) const {
 std::optional<SharedFile> Tables::shared(FileHandle file) const {
   const auto bytes = shared_files_ > 0 ? rows_.find(key::shared(file)) : std::nullopt;
   return bytes ? std::optional(unpacked<SharedFile>(*bytes)) : std::nullopt;
+}
+
+uint64_t Tables::trash_seconds() const {
+  if (guard_ != nullptr && !local().locks_.empty()) guard_->read(key::tunables());
+  return settings_.settings.trash_seconds;
 }
 
 Marks Tables::marks() const {
@@ -109,13 +115,24 @@ std::optional<DecisionRow> Tables::decision(const TransactionId& transaction) co
   return bytes ? std::optional(unpacked<DecisionRow>(*bytes)) : std::nullopt;
 }
 
+// A split may share a directory that has left the slot of its name, and then its removal needs all
+// groups. So only a directory whose siblings are large leaves. Stripes are spread already.
+bool Tables::leaves_full_slot(InodeId parent, Slot full) const {
+  if (slot(full).next_inode <= kInodesOfFullSlot) return false;
+  if (settings_.settings.cluster_version < kAgingVersion || !has_inodes(full, kInodesOfFullSlot))
+    return true;
+  const uint64_t siblings = subdirectories(parent);
+  return full == slot_of(parent) && siblings > 0 &&
+         local().own_use(parent).entries / siblings >= kEntriesOfLargeTree;
+}
+
 // Directories get the slots that a partitioned cluster would give them, so that a split finds whole
 // subtrees and shares few directories.
 Slot Tables::slot_before_split(InodeId parent, std::string_view name) {
   if (settings_.settings.cluster_version >= kLocalGroupsVersion && parent != kRootDirectory) {
     const bool in_top = this->parent(parent) == kRootDirectory;
     const Slot chosen = in_top ? stripe_slot({}, parent, name) : slot_of(parent);
-    if (slot(chosen).next_inode <= kInodesOfFullSlot) return chosen;
+    if (!leaves_full_slot(parent, chosen)) return chosen;
   }
   return new_directory_slot(slot_of(parent));
 }
@@ -131,7 +148,7 @@ InodeId Tables::new_directory(InodeId parent, std::string_view name) {
       .named_in = chosen,
       .naming = naming,
       .no_old_versions = {naming == Naming::kStriped && shares_work()}};
-  if (SlotRow row = slot(chosen); row.next_inode > kInodesOfFullSlot &&
+  if (SlotRow row = slot(chosen); leaves_full_slot(parent, chosen) &&
                                   group_.slots.contains(chosen) && naming == Naming::kAtHome) {
     const uint64_t drawn = Digest().add(chosen.value).add(++row.directories_made).value();
     put(chosen, row);

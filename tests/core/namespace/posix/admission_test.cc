@@ -43,8 +43,13 @@ class AdmittingCluster : public PosixFixture {
     return std::get<ObjectFound>(read(ObjectQuery{key(name, id)}).value()).object.value();
   }
   void end_unclaimed() {
-    for (const auto& [id, group] : groups)
-      REQUIRE(lead(id, EndLingering{files_awaiting_claims(group.tables())}));
+    for (const auto& [id, group] : groups) {
+      const Tables& tables = group.tables();
+      std::vector files(tables.lingering().begin(), tables.lingering().end());
+      for (const auto& [file, directory] : tables.unfinished())
+        if (pause_of_unclaimed_version(tables, file)) files.push_back(file);
+      REQUIRE(lead(id, EndLingering{files}));
+    }
   }
 };
 
