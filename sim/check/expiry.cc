@@ -121,7 +121,10 @@ void ExpiryJudge::check_end(const CommittedCommand& committed, const Appended& a
   const Duration silence =
       session != nullptr ? rules.session_silence : silence_of(lease->epoch, rules);
   const Duration least = scaled(silence, -static_cast<int64_t>(rules.drift_ppm_max)) - kSlack;
-  if (appended.when - since >= least) return;
+  Duration skipped{};
+  for (const auto& [when, time] : rules.skips)
+    if (since - kSlack <= when && when <= appended.when) skipped += time;
+  if (appended.when - since + skipped >= least) return;
   violations.add({.oracle = Oracle::kExpiry, .when = appended.when},
                  "{} at {} came {} ms after the last sign of life, not {} ms",
                  metadata::operation_name(committed.command.operation), committed.position,

@@ -30,6 +30,8 @@ struct ExpiryRules {
   Duration lease_silence{};
   uint32_t drift_ppm_max = 0;
   Duration claim_silence{};
+  // When the clocks of the metadata servers skipped time, and how much. It counts as silence.
+  std::map<Instant, Duration> skips = {};
 };
 
 class ExpiryJudge {

@@ -131,6 +131,15 @@ Candidates lighten_load(const Scenario& scenario, const Violation& wanted) {
     });
   }
   if (wanted.expectation == "write_gap_max") return candidates;
+  if (scenario.aging.files > 0) {
+    offer(candidates, scenario, [](Scenario& each) { each.aging = {}; });
+    offer(candidates, scenario, [](Scenario& each) { each.aging.files -= each.aging.files / 2; });
+    offer(candidates, scenario, [](Scenario& each) { each.aging.full_in = 0; });
+    offer(candidates, scenario, [](Scenario& each) {
+      Aging& aging = each.aging;
+      aging.months = std::max({aging.months / 2, aging.full_in, aging.policy_in});
+    });
+  }
   for_each_load([&](const char*, auto member) {
     offer_lighter(candidates, scenario, [=](Scenario& each) -> auto& { return each.*member; });
   });

@@ -264,7 +264,7 @@ void DiskImage::power_loss(Random& random) {
   }
   changes_.clear();
   settle(*root_);
-  used_bytes_ = 0;
+  used_bytes_ = foreign_bytes_;
   for_each_file(*root_, "", [&](const std::string&, const Content& file) {
     file->power_loss(random, counts_);
     file->set_linked(true);
@@ -276,7 +276,7 @@ void DiskImage::wipe() {
   for_each_file(*root_, "", [](const std::string&, const Content& f) { f->set_linked(false); });
   changes_.clear();
   root_ = std::make_shared<Directory>();
-  used_bytes_ = 0;
+  used_bytes_ = foreign_bytes_;
   counts_.happen(DiskFault::kLostDisk);
 }
 

@@ -16,6 +16,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/env/disk.h"
@@ -69,7 +70,12 @@ class DiskImage {
   // Faults. Each returns false when there was nothing to spoil.
   void set_capacity(uint64_t bytes) { capacity_bytes_ = bytes; }
   // Room that files of other programs take.
-  void add_foreign_bytes(uint64_t bytes) { used_bytes_ += bytes; }
+  void add_foreign_bytes(uint64_t bytes) {
+    used_bytes_ += bytes;
+    foreign_bytes_ += bytes;
+  }
+  void remove_foreign_bytes() { used_bytes_ -= std::exchange(foreign_bytes_, 0); }
+  uint64_t own_bytes() const { return used_bytes_ - foreign_bytes_; }
   uint64_t capacity() const { return capacity_bytes_; }
   void evict(const Content& file) { file->evict(counts_); }
   bool add_latent_error(const std::string& path, uint64_t offset);
@@ -143,7 +149,8 @@ class DiskImage {
   std::vector<Content> durable_files(std::string_view prefix = "") const;
 
   uint64_t capacity_bytes_;
-  uint64_t used_bytes_ = 0;  // of the current view
+  uint64_t used_bytes_ = 0;     // of the current view
+  uint64_t foreign_bytes_ = 0;  // of those
   std::shared_ptr<Directory> root_;
   std::vector<Change> changes_;  // not durable yet, in order
   uint64_t next_change_ = 0;

@@ -29,6 +29,7 @@ class Process::LocalClock final : public Clock {
         scale(when.time_since_epoch() - offset_, kMillion, kMillion + drift_ppm_) + 1ns;
     process_.host_.world().schedule(Instant(world), process_, op);
   }
+  void skip(Duration time) { offset_ += time; }
 
  private:
   static constexpr int64_t kMillion = 1'000'000;
@@ -157,6 +158,8 @@ void Process::kill() {
   shutdown();  // Asio services of this incarnation: what waits in its channels
   CHECK(live_tasks() == 0, "{} tasks of {} outlived it", live_tasks(), host_.name());
 }
+
+void Process::skip_time(Duration time) { clock_->skip(time); }
 
 void Process::pause() { paused_ = true; }
 

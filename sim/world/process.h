@@ -42,6 +42,8 @@ class Process final : public Operations, public World::Owner, private ExecutorTa
   void pause();
   void resume();
   bool paused() const { return paused_; }
+  // The monotonic clock skips so much time. Timers that are set already keep their moment.
+  void skip_time(Duration time);
   // From now on the work of this process takes time. Null before.
   void model_processor(ProcessorCosts costs);
   Processor* processor() const { return processor_.get(); }

@@ -61,7 +61,7 @@ class World final : public Scheduler {
   }
 
   Instant now() const override { return now_; }
-  // What the wall clocks show when the run begins. Set it before the first event.
+  // What the wall clocks show when the run begins. A later change moves all of them.
   WallTime wall_start() const { return wall_start_; }
   void set_wall_start(WallTime start) { wall_start_ = start; }
   void after(Duration delay, std::move_only_function<void()> action) override;

@@ -116,6 +116,7 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario, bool 
   if (scenario.status_every > 0s || scenario.drill != sim::Drill::kNone)
     reasons["the status and drills"] = "they are compared with simulated disks";
   if (scenario.cluster.older_build && !older_program) reasons["the older build"] = kNoOlderProgram;
+  if (scenario.aging.files > 0) reasons["the aging"] = "real clocks skip no months";
   if (scenario.mixed.clients > 0)
     reasons["the rules of mixed files, except contents and ETags"] =
         "their oracle reads the rows of simulated servers";

@@ -10,6 +10,10 @@ Task<> Liveness::begin_term() {
 }
 
 Task<> Liveness::turn(Term) {
+  // A leader that stood still has heard nobody, so it waits for a round of heartbeats first.
+  if (last_look_ && env_.now() - *last_look_ >= options_.dead_after)
+    co_await env_.sleep(2 * kHeartbeatWithin + delay_);
+  last_look_ = env_.now();
   std::vector<NodeId> changed;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
     if (judge(node)) changed.push_back(id);

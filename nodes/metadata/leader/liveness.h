@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "nodes/metadata/leader/leader_loop.h"
 
@@ -19,6 +20,7 @@ struct LivenessOptions {
 class LivenessTerm {
  protected:
   std::map<NodeId, Instant> last_heard_;  // since the election
+  std::optional<Instant> last_look_;
 };
 
 class Liveness final : public LeaderLoopWith<LivenessTerm> {

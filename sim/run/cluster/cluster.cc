@@ -295,6 +295,13 @@ void Cluster::restart(Host& host) {
   changed_();
 }
 
+void Cluster::skip_time(Duration time) {
+  skips_[world_.now()] += time;
+  world_.set_wall_start(WallTime{world_.wall_start().nanoseconds + time.count()});
+  for (Host* host : metadata_)
+    if (Process* process = host->process()) process->skip_time(time);
+}
+
 void Cluster::note_stall(Host& host) {
   if (host.disk_model().stalled_until() <= world_.now()) {
     stalled_since_.erase(host.name());

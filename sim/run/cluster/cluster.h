@@ -81,6 +81,10 @@ class Cluster final : public Machines {
   World& world() const { return world_; }
   // Kills a server that runs, and starts it again.
   void restart(Host& host);
+  // Lets time pass without events. All wall clocks move on, and so do the monotonic clocks of the
+  // metadata servers, which count every age.
+  void skip_time(Duration time);
+  const std::map<Instant, Duration>& skips() const { return skips_; }
 
   const ClusterShape& shape() const { return shape_; }
   Builds& builds() { return builds_; }
@@ -156,6 +160,7 @@ class Cluster final : public Machines {
   std::multiset<std::string> writing_mounts_;
   std::set<std::string> blank_;  // given up
   std::set<std::string> excused_;
+  std::map<Instant, Duration> skips_;
   std::function<void()> changed_ = [] {};
   MasterKeyFiles master_key_files_;
   uint64_t requests_relayed_ = 0;

@@ -215,6 +215,21 @@ struct Mixed {
   bool operator==(const Mixed&) const = default;
 };
 
+// Many files, and months in which they change (workloads/aging/README.md).
+struct Aging {
+  uint32_t files = 0;  // 0: the cluster does not age
+  uint64_t size_min = 8 << 10;
+  uint64_t size_max = 64 << 10;
+  uint32_t months = 12;
+  uint32_t churn_percent = 20;  // of the files, each month
+  Duration trash{};             // that removed files are kept
+  uint32_t full_in = 0;         // the month in which the disks fill up; 0: none
+  std::string policy = {};      // that the files are converted to
+  uint32_t policy_in = 1;
+  uint32_t raw_percent_max = 135;  // of the bytes that the storage policies need
+  bool operator==(const Aging&) const = default;
+};
+
 // What happens in a secure run (trust/trust_load.h). A pause of 0 means never.
 struct Guarding {
   Duration move_at = 5s;     // of Security::kMoved
@@ -356,6 +371,7 @@ struct Scenario {
   Objects objects;
   Mounts mounts;
   Mixed mixed;
+  Aging aging;
   Guarding guarding;
   std::vector<Fault> faults;
   std::vector<Fault> lasting;  // come when the others end, and stay: the rest must do without

@@ -51,6 +51,24 @@ TEST_CASE("an append that no server has room for says so soon, and costs few log
   CHECK_LT(cluster.metadata.index - before, 30u);
 }
 
+TEST_CASE("a log that is open already stops at the reserve of its disks") {
+  LocalCluster cluster({.chunks = 3, .policy = "rep-3", .block_bytes = kBlock});
+  int appended = 0;
+  REQUIRE(cluster.run([&](Env&, Client& client) -> Task<> {
+    const auto log = co_await client.open_append("/log", {});
+    REQUIRE(log.has_value());
+    const Buffer record = Buffer::take(std::string(100'000, 'x'));
+    while (appended < 20 && co_await (*log)->append(record)) {
+      if (++appended > 1) continue;
+      for (int i = 1; i <= 3; ++i) {
+        sim::DiskImage& disk = cluster.chunk(i).disk_image();
+        disk.add_foreign_bytes(disk.capacity() / 100 * 95);
+      }
+    }
+  }));
+  CHECK_EQ(appended, 2);
+}
+
 TEST_CASE("appends find the one server that has room, at the third block at the latest") {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);

@@ -466,6 +466,12 @@ TEST_CASE("every member that the schema describes is read") {
   shared.erase("mounts");
   shared["mixed"] = {{"clients", 3}, {"think", "70ms"}, {"change_every", "7s"}, {"until", "17s"}};
   strike_out(shared, schema, schema, left);
+  json aged = mounted;
+  aged.erase("mounts");
+  aged["aging"] = json::parse(R"({"files": 7, "size": ["1B", "7KiB"], "months": 7, "trash": "7d",
+    "churn_percent": 7, "full_in": 2, "policy": "rep-2", "policy_in": 3, "raw_percent_max": 170})");
+  strike_out(aged, schema, schema, left);
+  check_each_member_counts(aged);
   // A cluster of an old version cannot be secure from the start; randomised runs have one.
   left.erase(&schema.at("definitions").at("cluster").at("properties").at("version"));
   for (const auto& [place, name] : left) FAIL_CHECK(name << " is missing in kWhole: " << *place);

@@ -14,6 +14,7 @@
 #include "sim/run/runner/overload/drawn_storm.h"
 #include "sim/run/runner/service/drawn_service.h"
 #include "sim/run/runner/swarm/drawn_corners.h"
+#include "sim/run/workloads/aging/drawn_aging.h"
 #include "sim/run/workloads/groups/drawn_aims.h"
 #include "sim/run/workloads/groups/drawn_groups.h"
 #include "sim/run/workloads/trust/drawn_security.h"
@@ -456,6 +457,7 @@ void sort_faults(Scenario& scenario) {
 
 Scenario draw_scenario(uint64_t seed) {
   if (is_storm_seed(seed)) return draw_storm_scenario(seed);
+  if (is_aging_seed(seed)) return draw_aging_scenario(seed);
   if (is_corner_seed(seed)) return draw_corner_scenario(seed);
   if (is_service_seed(seed)) return draw_service_scenario(seed);
   Scenario scenario = draw_swarm_scenario(seed);

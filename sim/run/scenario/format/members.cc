@@ -165,6 +165,18 @@ void load_members(Fields field, Mounts& load) {
   load.think = std::max<Duration>(load.think, 1ms);
 }
 
+void aging_members(Fields field, Aging& aging) {
+  field("files", aging.files);
+  field.sizes("size", aging.size_min, aging.size_max);
+  field("months", aging.months);
+  field("churn_percent", aging.churn_percent);
+  field("trash", aging.trash);
+  field("full_in", aging.full_in);
+  field("policy", aging.policy);
+  field("policy_in", aging.policy_in);
+  field("raw_percent_max", aging.raw_percent_max);
+}
+
 void security_members(Fields field, Scenario& scenario) {
   constexpr std::string_view kModes[] = {"off", "required", "moved"};
   field.choice("mode", scenario.cluster.security, kModes);
@@ -401,6 +413,7 @@ Scenario scenario_from(const ordered_json& file) {
   for (const ordered_json& site : list(file.at("cluster"), "sites"))
     site_members(Fields::reading(site), scenario.cluster.sites.emplace_back());
   read_member(file, "groups", group_members, scenario.cluster.groups);
+  read_member(file, "aging", aging_members, scenario.aging);
   read_member(file, "security", security_members, scenario);
   for_each_load([&](const char* name, auto member) {
     auto& load = scenario.*member;
@@ -432,6 +445,7 @@ ordered_json json_of(const Scenario& scenario) {
   if (!written(security_members, scenario, {}).empty())
     file["security"] = written(security_members, scenario, {"mode"});
   write_clients(scenario, file);
+  if (scenario.aging.files > 0) file["aging"] = written(aging_members, scenario.aging, {});
   file["faults"] = ordered_json::array();
   for (const Fault& fault : scenario.faults) file["faults"].push_back(fault_json(fault, false));
   for (const Fault& fault : scenario.lasting) file["lasting"].push_back(fault_json(fault, true));

@@ -29,6 +29,7 @@ class Sense {
     if (auto found = security()) return found;
     if (auto found = mounts()) return found;
     if (auto found = mixed()) return found;
+    if (auto found = aging()) return found;
     if (auto found = late_load()) return found;
     for (size_t i = 0; i < scenario_.faults.size(); ++i)
       if (auto found = fault(scenario_.faults[i], fmt::format("$.faults[{}]", i))) return found;
@@ -164,6 +165,36 @@ class Sense {
     if (load.trash && (scenario_.objects.clients > 0 || shape.groups.names > 0))
       return Mismatch{"$.mounts.trash", "false beside objects or groups.names", "true",
                       "those clients decide on the trash themselves"};
+    return std::nullopt;
+  }
+  std::optional<Mismatch> aging() const {
+    const Aging& load = scenario_.aging;
+    const ClusterShape& shape = scenario_.cluster;
+    if (load.files == 0) return std::nullopt;
+    if (shape.version || shape.older_build || shape.groups.upgrade_at)
+      return Mismatch{"$.aging", "a cluster of the newest version", "an older version"};
+    std::string other = shape.security != Security::kOff ? "security" : "";
+    if (shape.groups.names > 0) other = "groups.names";
+    for_each_load([&](const char* name, auto member) {
+      if ((scenario_.*member).clients > 0) other = name;
+    });
+    if (!other.empty())
+      return Mismatch{"$.aging", "only the clients of workload beside it", other,
+                      "their oracles cannot follow skipped time"};
+    if (load.size_min > load.size_max)
+      return Mismatch{"$.aging.size", "the least size first", "the greatest"};
+    if (load.size_max > kFileBytesMax / load.files)
+      return Mismatch{"$.aging.size", "at most 4GiB in all files", "more",
+                      "simulated disks lie in memory"};
+    if (load.full_in > load.months || load.policy_in > load.months)
+      return Mismatch{load.full_in > load.months ? "$.aging.full_in" : "$.aging.policy_in",
+                      fmt::format("a month up to {}", load.months), "a later one"};
+    if (load.policy.empty() && load.policy_in == Aging().policy_in) return std::nullopt;
+    const auto policy = placement::Policy::parse(load.policy);
+    if (!policy || policy->width() > shape.chunk)
+      return Mismatch{"$.aging.policy",
+                      fmt::format("a policy that {} chunk servers can hold", shape.chunk),
+                      load.policy.empty() ? "none" : load.policy};
     return std::nullopt;
   }
   std::optional<Mismatch> service(const ServiceLimit& limit, const std::string& path) const {

@@ -81,7 +81,8 @@ class ClusterWatch final : public WorkloadRun {
         .lease_silence = scenario_.cluster.lease_silence,
         .drift_ppm_max = static_cast<uint32_t>(
             std::max(scenario_.cluster.drift_ppm_max, scenario_.cluster.metadata_drift_ppm)),
-        .claim_silence = scenario_.cluster.claim_silence};
+        .claim_silence = scenario_.cluster.claim_silence,
+        .skips = cluster_.skips()};
     for (const GroupId id : log.groups()) {
       RaftWatch::Group& group = watch_.group(id);
       group.expiry.judge(group.safety.ledger(), log.shadow(id).commands(), rules, violations_);

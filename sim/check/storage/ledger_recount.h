@@ -1,0 +1,31 @@
+#pragma once
+// LedgerRecount: the figures of `dogfs df`, counted by a walk from the root and not by the sums
+// that the metadata keep; and the bytes that the files' storage policies need. Pure.
+
+#include <cstdint>
+#include <string>
+
+#include "core/namespace/api/space_counts.h"
+
+namespace dogfs::metadata {
+class Tables;
+}
+
+namespace dogfs::sim {
+
+struct LedgerRecount {
+  uint64_t version_bytes = 0;
+  uint64_t trash_bytes = 0;
+  uint64_t part_bytes = 0;
+  uint64_t data_bytes = 0;
+  uint64_t shard_bytes = 0;
+  // Of the ranges of blocks that files have, each range once, under the costliest storage policy
+  // among the block's files.
+  uint64_t needed_bytes = 0;
+};
+
+LedgerRecount recount_ledger(const metadata::Tables& tables);
+// The first figure that `told` has otherwise; empty if there is none.
+std::string find_miscount(const LedgerRecount& recount, const metadata::SpaceCounts& told);
+
+}  // namespace dogfs::sim

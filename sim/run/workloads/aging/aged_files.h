@@ -1,0 +1,65 @@
+#pragma once
+// AgedFiles: the files of an aging cluster, and the changes that users make to them. It remembers
+// the bytes of each file. A file whose change has failed is forgotten, because the change may or
+// may not have happened. Lives in the process of its desk; one thread.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/placement/policy.h"
+#include "sim/run/cluster/desk.h"
+#include "sim/run/workloads/workload.h"
+
+namespace dogfs::sim {
+
+class AgedFiles {
+ public:
+  AgedFiles(const RunContext& run, Desk desk);
+
+  // These three try until they succeed.
+  Task<> make_directories();
+  Task<> store_missing();  // until there are Aging::files
+  Task<> convert(placement::Policy policy);
+
+  // The changes of one month: files are removed, cut and copied; a log and a versioned file grow.
+  Task<> churn();
+  // Removes this share of the files, past the trash.
+  Task<> thin_out(uint32_t percent);
+  // Stores one more file, which has blocks of its own unless it may be packed.
+  Task<Result<void>> store(uint64_t length, bool pack);
+  // The path of a file that has not been converted yet; empty if there is none.
+  std::string find_unconverted(const metadata::StateMachine& state) const;
+  // Adds a violation for a file that has other bytes, or cannot be read.
+  Task<> read_all();
+
+ private:
+  struct File {
+    std::string path;
+    uint64_t length = 0;
+    uint64_t number = 0;  // for make_bytes()
+  };
+
+  Task<> repeat(size_t times, std::function<Task<>()> work);
+  Task<> store_until_done();
+  Task<> change_any();
+  Task<> remove_any(bool forever);
+  Task<> read(File file);
+  Task<Result<void>> put(File file, bool pack);
+  File take_any();
+  std::string new_path();
+
+  const RunContext& run_;
+  const Aging& aging_;
+  Env& env_;
+  nodes::Client& client_;
+  Random random_;
+  const uint32_t directories_;
+  std::vector<File> files_;
+  uint64_t paths_ = 0;
+  std::optional<placement::Policy> converted_to_;
+};
+
+}  // namespace dogfs::sim

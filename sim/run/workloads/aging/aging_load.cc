@@ -1,0 +1,208 @@
+// The workload that ages a cluster, and its oracles (README.md).
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "core/namespace/store/tables.h"
+#include "core/placement/reserve.h"
+#include "nodes/health/space_ledger.h"
+#include "sim/check/storage/ledger_recount.h"
+#include "sim/run/workloads/aging/aged_files.h"
+#include "sim/world/disk_image.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Garbage, a rewrite and the garbage of that rewrite each wait for a skip of their own.
+constexpr int kSkipsPerMonth = 3;
+constexpr Duration kAgingMonth = std::chrono::months(1);
+constexpr Duration kWorkAfterSkip = 2s;
+constexpr int kLooksInVainMax = 40;
+constexpr uint64_t kLedgerErrorPercentMax = 2;
+constexpr uint64_t kFillerBytes = 64 * limits::kKiB;
+constexpr uint64_t kRoomBeforeFull = 64 * limits::kKiB;  // of each server
+constexpr uint32_t kRemovedWhenFullPercent = 60;
+// Identity and probes of a disk, and the footers of a few shards: these matter in tiny runs.
+constexpr uint64_t kFixedBytesPerDisk = 16 * limits::kKiB;
+
+class AgingLoad final : public WorkloadRun {
+ public:
+  explicit AgingLoad(const RunContext& run)
+      : run_(run),
+        aging_(run.scenario.aging),
+        cluster_(run.simulation->cluster),
+        census_(run.simulation->census),
+        fixed_bytes_(kFixedBytesPerDisk * cluster_.chunk().size() * cluster_.shape().disks) {}
+
+  void start() override {
+    open_desk(run_.machines, "aging-checker", [this](Desk desk) { return live(desk); });
+  }
+  void stop() override { stopped_ = true; }
+  void verify() override { verifying_ = true; }
+  bool verified() override { return verified_; }
+  void count(Tally& tally) const override {
+    for (const auto& [figure, value] : figures_) tally[figure] = value;
+  }
+
+ private:
+  // Says what is still wrong; empty: nothing.
+  using Look = std::function<Task<std::string>()>;
+
+  Task<> live(Desk desk) {
+    AgedFiles files(run_, desk);
+    co_await files.make_directories();
+    co_await files.store_missing();
+    for (uint32_t month = 1; month <= aging_.months; ++month) {
+      for (int i = 0; i < kSkipsPerMonth; ++i)
+        co_await skip(desk.env, kAgingMonth / kSkipsPerMonth);
+      if (month == aging_.full_in) co_await live_with_full_disks(desk.env, files);
+      if (month == aging_.policy_in && !aging_.policy.empty()) {
+        co_await files.convert(*placement::Policy::parse(aging_.policy));
+        ++figures_["aging_conversions"];
+      }
+      co_await files.churn();
+      ++figures_["aging_months"];
+    }
+    while (!verifying_) co_await desk.env.sleep(100ms);
+    co_await demand(desk.env, [&] { return look_at_ledger(desk.client); });
+    co_await demand(desk.env, [&] { return look_at_rest(desk.client, files); }, aging_.trash);
+    co_await files.read_all();
+    figures_["aging_runs_with_groups"] = cluster_.partitioned() ? 1 : 0;
+    verified_ = true;
+  }
+
+  // The months pause while the run waits for all replicas to be level.
+  Task<> skip(Env& env, Duration time) {
+    while (stopped_ && !verifying_) co_await env.sleep(100ms);
+    cluster_.world().trace().act("aging-checker", "lets {} hours pass", time / 1h);
+    run_.simulation->injector.note_by_hand();
+    cluster_.skip_time(time);
+    co_await env.sleep(kWorkAfterSkip);
+  }
+
+  // Lets hours pass until nothing is wrong. Looks count once the faults and the other clients have
+  // ended, and while the disks get no emptier. A cluster that stays broken promises nothing.
+  Task<> demand(Env& env, Look look, Duration longer = {}) {
+    if (!run_.scenario.lasting.empty() || !run_.scenario.expect.durable) co_return;
+    uint64_t least = UINT64_MAX;
+    for (int in_vain = 0; run_.violations.empty();) {
+      const std::string wrong = co_await look();
+      if (wrong.empty()) co_return;
+      in_vain = verifying_ && raw_bytes() >= least ? in_vain + 1 : 0;
+      least = std::min(least, raw_bytes());
+      if (in_vain == kLooksInVainMax) run_.violations.add(Oracle::kSpace, "{}", wrong);
+      co_await skip(env, 1h + longer / 4);
+    }
+  }
+
+  // Other programs leave little room, and users take the rest. Then they remove files here and
+  // there, so hardly a block becomes empty, and only the rewriter can free the space.
+  Task<> live_with_full_disks(Env& env, AgedFiles& files) {
+    co_await demand(env, [this] { return look_at_raw_bytes("before the disks fill up"); });
+    uint64_t room = raw_bytes();
+    for (Host* host : cluster_.chunk()) {
+      const uint64_t capacity = host->options().disk_bytes;
+      const uint64_t left = host->disk_image().own_bytes() + kRoomBeforeFull +
+                            placement::kept_from(placement::RoomUse::kNewData, capacity);
+      host->disk_image().add_foreign_bytes(capacity - std::min(capacity, left));
+      room += kRoomBeforeFull;
+    }
+    for (uint64_t taken = 0; run_.violations.empty();) {
+      const auto stored = co_await files.store(kFillerBytes, false);
+      if (!stored && stored.error().is(Code::kNoSpace)) break;
+      if (!stored) co_await env.sleep(300ms);
+      taken += stored ? kFillerBytes : 0;
+      if (taken > room)
+        run_.violations.add(
+            Oracle::kSpace,
+            "new files took {} bytes, and the disks had only {} beside their reserve", taken, room);
+    }
+    ++figures_["aging_full_disks"];
+    co_await files.thin_out(kRemovedWhenFullPercent);
+    co_await demand(env, [this] { return look_at_raw_bytes("after a removal from full disks"); });
+    for (Host* host : cluster_.chunk()) host->disk_image().remove_foreign_bytes();
+    co_await env.sleep(kWorkAfterSkip);
+  }
+
+  uint64_t raw_bytes() const {
+    uint64_t bytes = 0;
+    for (Host* host : cluster_.chunk()) bytes += host->disk_image().own_bytes();
+    return bytes;
+  }
+
+  Task<std::string> look_at_raw_bytes(std::string when) {
+    const uint64_t needed = recount_ledger(census_.state().tables()).needed_bytes;
+    const uint64_t raw = raw_bytes();
+    figures_["aging_needed_bytes"] = needed;
+    figures_["aging_raw_bytes"] = raw;
+    if (raw <= needed * aging_.raw_percent_max / 100 + fixed_bytes_) co_return "";
+    co_return fmt::format("{} the disks hold {} bytes, over {} % of the {} that the files need",
+                          when, raw, aging_.raw_percent_max, needed);
+  }
+
+  // The data directories of a simulated server share one image, and each reports all of it.
+  Task<std::string> look_at_ledger(nodes::Client& client) {
+    const auto status = co_await client.cluster_status();
+    if (!status) co_return "df fails: " + status.error().message;
+    const std::string wrong =
+        find_miscount(recount_ledger(census_.state().tables()), status->space);
+    if (!wrong.empty()) co_return wrong;
+    const nodes::SpaceLedger ledger = nodes::space_ledger(*status);
+    const uint64_t used = ledger.used / cluster_.shape().disks;
+    const uint64_t explained = ledger.used + ledger.absent - ledger.other;
+    const uint64_t raw = raw_bytes();
+    figures_["aging_df_used_bytes"] = used;
+    figures_["aging_df_explained_bytes"] = explained;
+    const uint64_t apart = std::max({used, explained, raw}) - std::min({used, explained, raw});
+    if (apart <= raw * kLedgerErrorPercentMax / 100 + fixed_bytes_) co_return "";
+    co_return fmt::format("the disks hold {} bytes; df says that {} are used, and explains {}", raw,
+                          used, explained);
+  }
+
+  Task<std::string> look_at_rest(nodes::Client& client, const AgedFiles& files) {
+    const metadata::StateMachine& state = census_.state();
+    if (const std::string path = files.find_unconverted(state); !path.empty())
+      co_return fmt::format("{} is not converted to {}", path, aging_.policy);
+    const uint64_t left = state.tables().space().trash_bytes + state.counters().garbage_bytes;
+    if (left > 0) co_return fmt::format("{} bytes of trash and garbage are not deleted", left);
+    const std::string wrong = co_await look_at_ledger(client);
+    co_return wrong.empty() ? co_await look_at_raw_bytes("in the end") : wrong;
+  }
+
+  const RunContext& run_;
+  const Aging& aging_;
+  Cluster& cluster_;
+  CensusTaker& census_;
+  const uint64_t fixed_bytes_;
+  Tally figures_;
+  bool stopped_ = false;
+  bool verifying_ = false;
+  bool verified_ = false;
+};
+
+std::vector<Mutant> aging_mutants() {
+  const std::vector<Oracle> space = {Oracle::kSpace};
+  return {
+      {"M4200", "new data takes the reserve of a disk", space, "aging_full_disks"},
+      {"M4201", "the rewriter may not use the reserve", space, "aging_full_disks"},
+      {"M4202", "df shows the space that the log has recorded", space, "aging_months"},
+      {"M4203", "the ledger has only the root group's share", space, "aging_runs_with_groups"},
+  };
+}
+
+}  // namespace
+
+WorkloadKind aging_workload() {
+  return {.name = "the aging files",
+          .is_in = [](const Scenario& scenario) { return scenario.aging.files > 0; },
+          .make = make_workload<AgingLoad>,
+          .verifies = "the months had passed, and the aged files were read",
+          .verified_within = 3600s,
+          .figures = {"aging_months", "aging_full_disks", "aging_conversions",
+                      "aging_runs_with_groups"},
+          .floors = {{"aging_months", 50}, {"aging_full_disks", 5}, {"aging_conversions", 5}},
+          .mutants = {aging_mutants()}};
+}
+
+}  // namespace dogfs::sim
