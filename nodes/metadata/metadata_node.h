@@ -59,8 +59,8 @@ struct MetadataNodeOptions {
   MasterKeySource master_key;
   uint64_t memory_limit_bytes = 0;  // 0: that of the machine or the cgroup, which also caps it
   uint64_t rows_per_turn = metadata::kRowsPerTurn;  // of background work
-  RowCounts* rows_read = nullptr;            // if given, counts the rows that this server reads
-  uint64_t* refused_for_overload = nullptr;  // likewise, those refusals
+  metadata::RowCounts* rows_read = nullptr;         // if given, counts this server's reads
+  uint64_t* refused_for_overload = nullptr;         // likewise, those refusals
 };
 
 class OwnTrust;

@@ -42,6 +42,7 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kLockout: return "lockout";
     case Oracle::kLiveness: return "liveness";
     case Oracle::kService: return "service";
+    case Oracle::kBackground: return "background";
     case Oracle::kFalseAlarm: return "false_alarm";
     case Oracle::kSituation: return "situation";
     case Oracle::kDeterminism: return "determinism";
@@ -90,6 +91,7 @@ std::string_view broken_promise(Oracle oracle) {
     case Oracle::kLockout: return "somebody with the right stayed locked out";
     case Oracle::kLiveness: return "the cluster did not make progress in time";
     case Oracle::kService: return "clients were not served well enough";
+    case Oracle::kBackground: return "background work grew with the stored rows";
     case Oracle::kFalseAlarm: return "a sound leader handed over as if it were slow";
     case Oracle::kSituation: return "the scenario did not reach the situation that it is about";
     case Oracle::kDeterminism: return "the same seed gave two different runs";

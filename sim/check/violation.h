@@ -54,6 +54,7 @@ enum class Oracle : uint8_t {
   kLockout,              // nobody with the right stays locked out
   kLiveness,             // progress once the faults stop
   kService,              // clients suffer no more than the limits allow
+  kBackground,           // turns are short, and rows that only wait cost no work
   kFalseAlarm,           // without a fault no leader hands over for slowness
   kSituation,            // a scenario reaches the situation that it is about
   kDeterminism,          // the same capsule, the same trace hash

@@ -15,6 +15,7 @@
 #include "tools/bench/metadata/failover_bench.h"
 #include "tools/bench/metadata/meta_bench.h"
 #include "tools/bench/metadata/namespace_bench.h"
+#include "tools/bench/metadata/removal_bench.h"
 #include "tools/bench/mount_bench.h"
 #include "tools/bench/python_bench.h"
 #include "tools/bench/repair_bench.h"
@@ -245,6 +246,26 @@ void add_mount_bench(CLI::App& bench, Output& output) {
   mount.callback([&output, options] { measure(output, *options, run_mount_bench); });
 }
 
+void add_removal_bench(CLI::App& bench, Output& output) {
+  CLI::App& removal = *bench.add_subcommand(
+      "removal", "Measure puts and count elections while many blocks are removed");
+  auto options = std::make_shared<RemovalBenchOptions>();
+  output.add_json_option(removal);
+  removal.add_option("--dir", options->directory,
+                     "New directory for the benchmark's data [default: temporary]");
+  removal.add_option("--blocks", options->blocks, "Blocks to remove [default: 1000000]")
+      ->check(CLI::PositiveNumber);
+  removal
+      .add_option("--real-blocks", options->real_blocks,
+                  "Those of them that have shards on the disks [default: 10000]")
+      ->check(CLI::NonNegativeNumber);
+  removal.add_option("--samples", options->samples,
+                     "Samples during the removal; 0: until its end [default: 15]");
+  removal.add_option("--seconds", options->seconds, "Length of a sample [default: 2]")
+      ->check(CLI::Range(0.01, 600.0));
+  removal.callback([&output, options] { measure(output, *options, run_removal_bench); });
+}
+
 void add_repair_bench(CLI::App& bench, Output& output) {
   CLI::App& repair = *bench.add_subcommand(
       "repair", "Lose chunk servers and measure the time until redundancy is restored");
@@ -353,6 +374,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_namespace_bench(app, output);
   add_mount_bench(app, output);
   add_python_bench(app, output);
+  add_removal_bench(app, output);
   add_repair_bench(app, output);
   add_security_bench(app, output);
   add_trees_bench(app, output);

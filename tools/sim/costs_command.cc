@@ -14,6 +14,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "sim/run/runner/costs/cost_run.h"
 #include "sim/run/runner/costs/request_run.h"
+#include "sim/run/runner/drills/backlog_drill.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 
@@ -24,6 +25,7 @@ struct CostsRequest {
   std::optional<uint64_t> groups, version;
   bool table = false;
   bool requests = false;
+  bool background = false;
 };
 
 using CostsByScale = std::array<sim::CountedCosts, sim::kDataScales.size()>;
@@ -105,7 +107,34 @@ Result<void> check_request_work(Output& output, bool table) {
   return {};
 }
 
+Result<void> check_background_work(Output& output) {
+  output.line(
+      fmt::format("{:<24}{:>7}{:>16}{:>16}", "count/ceiling", "blocks", "rows", "longest turn"));
+  for (const uint64_t blocks : sim::kBackgroundBlocks) {
+    const sim::BackgroundCosts costs = sim::count_background_costs(blocks);
+    for (const auto& phase : costs.phases) {
+      output.object(
+          {{"type", "background_work"},
+           {"phase", phase.name},
+           {"blocks", blocks},
+           {"ok", phase.rows <= phase.rows_max && phase.longest_turn <= phase.longest_turn_max},
+           {"counts", {{"rows", phase.rows}, {"longest_turn", phase.longest_turn}}},
+           {"ceilings", {{"rows", phase.rows_max}, {"longest_turn", phase.longest_turn_max}}}});
+      output.line(fmt::format("{:<24}{:>7}{:>16}{:>16}", phase.name, blocks,
+                              fmt::format("{}/{}", phase.rows, phase.rows_max),
+                              fmt::format("{}/{}", phase.longest_turn, phase.longest_turn_max)));
+    }
+    for (const sim::Violation& violation : costs.violations) output.note(sim::describe(violation));
+    if (!costs.violations.empty()) output.set_exit_code(kFailed);
+  }
+  return {};
+}
+
 Result<void> check_costs(Output& output, const CostsRequest& request) {
+  if (request.background &&
+      (request.groups || request.version || request.requests || request.table))
+    return fail(Code::kInvalid, "--background takes no other option but --json");
+  if (request.background) return check_background_work(output);
   if (request.requests && (request.groups || request.version))
     return fail(Code::kInvalid,
                 "--requests counts on one group of the newest version; leave --groups and "
@@ -160,6 +189,8 @@ void add_costs_command(CLI::App& app, Output& output) {
       .flag("--requests", request->requests,
             "Count the events, coroutine frames, allocations, and copied and checksummed KiB of "
             "single requests instead")
+      .flag("--background", request->background,
+            "Count the rows of background work at two sizes instead")
       .flag("--table", request->table, "Print the counts alone, in the form of the ceilings' file")
       .on_run([&output, request] {
         if (const auto done = check_costs(output, *request); !done) output.error(done.error());

@@ -11,6 +11,12 @@ namespace dogfs::metadata {
 
 inline constexpr uint64_t kRowsPerTurn = 4096;
 
+// The rows that a server has read.
+struct RowCounts {
+  uint64_t all = 0;
+  uint64_t applying = 0;  // of these, in log entries
+};
+
 class RowBudget {
  public:
   // `counter` is the tree's, and outlives the budget.

@@ -58,7 +58,8 @@ class RestoringMetadata final : public ReplicatedState::Restoring {
 
 }  // namespace
 
-MetadataState::MetadataState(RowCounts* rows_read, uint32_t newest_version, uint64_t rows_per_turn)
+MetadataState::MetadataState(metadata::RowCounts* rows_read, uint32_t newest_version,
+                             uint64_t rows_per_turn)
     : rows_read_(rows_read != nullptr ? rows_read : &own_rows_read_),
       rows_per_turn_(rows_per_turn),
       newest_version_(newest_version) {

@@ -14,18 +14,12 @@
 
 namespace dogfs::nodes {
 
-// The rows that a server has read.
-struct RowCounts {
-  uint64_t all = 0;
-  uint64_t applying = 0;  // of these, in log entries
-};
-
 class MetadataState final : public ReplicatedState {
  public:
   MetadataState() { attach(); }
   // Adds the rows that it reads to `rows_read`, which is null or outlives it. Entries and snapshots
   // of a cluster version above `newest_version` are refused with kUnsupported.
-  MetadataState(RowCounts* rows_read, uint32_t newest_version, uint64_t rows_per_turn);
+  MetadataState(metadata::RowCounts* rows_read, uint32_t newest_version, uint64_t rows_per_turn);
   // Of a group that has just split off: it is only frozen, for that group's first snapshot.
   explicit MetadataState(metadata::Snapshot inheritance) : inheritance_(std::move(inheritance)) {}
 
@@ -62,8 +56,8 @@ class MetadataState final : public ReplicatedState {
   std::function<void()> stepped_;
   std::optional<metadata::Snapshot> inheritance_;
   metadata::RowListeners listeners_;
-  RowCounts own_rows_read_;
-  RowCounts* rows_read_ = &own_rows_read_;
+  metadata::RowCounts own_rows_read_;
+  metadata::RowCounts* rows_read_ = &own_rows_read_;
   uint64_t rows_per_turn_ = metadata::kRowsPerTurn;
   uint32_t newest_version_ = metadata::newest_cluster_version();
 };

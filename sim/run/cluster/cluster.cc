@@ -74,6 +74,7 @@ uint64_t disk_trouble(Host& host) {
 
 Cluster::Cluster(World& world, const ClusterShape& shape, RaftWatch& watch, const Tuning& tuning)
     : world_(world), shape_(shape), watch_(watch), keyring_(world, shape) {
+  world.on_event([this](uint32_t) { turns_.event_ended(world_.now()); });
   world.fabric().count_as_tls(kGatewayPort);
   for (uint32_t i = 1; i <= shape.metadata; ++i) add_metadata(i, tuning);
   for (uint32_t i = 1; i <= shape.chunk; ++i) add_chunk(i, tuning);
@@ -138,6 +139,7 @@ void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   bootstrap.store = StoreId(100 + number);
   options.raft.bootstrap = std::move(bootstrap);
   if (tuning.metadata) tuning.metadata(options);
+  if (options.rows_read == nullptr) options.rows_read = turns_.counter(options.rows_per_turn);
 
   HostOptions machine;
   machine.processor = kMetadataProcessor;

@@ -17,6 +17,7 @@
 #include "core/env/network.h"
 #include "core/env/task.h"
 #include "nodes/client/client.h"
+#include "sim/check/service/turn_watch.h"
 #include "sim/run/cluster/builds.h"
 #include "sim/run/cluster/keyring.h"
 #include "sim/run/cluster/machines.h"
@@ -87,6 +88,7 @@ class Cluster final : public Machines {
   const std::map<Instant, Duration>& skips() const { return skips_; }
 
   const ClusterShape& shape() const { return shape_; }
+  TurnWatch& turns() { return turns_; }
   Builds& builds() { return builds_; }
   Keyring& keyring() { return keyring_; }
   const Keyring& keyring() const { return keyring_; }
@@ -154,6 +156,7 @@ class Cluster final : public Machines {
   Builds builds_{shape_};
   bool groups_await_upgrade_ = shape_.groups.upgrade_at.has_value();
   RaftWatch& watch_;
+  TurnWatch turns_;
   Keyring keyring_;
   std::vector<Host*> metadata_, chunk_, clients_, gateways_, mounts_;
   std::set<std::string> restarting_;

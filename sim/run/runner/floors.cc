@@ -24,6 +24,7 @@ constexpr Floor kFloors[] = {
     {"drill_servers_stopped", 30},
     {"drill_rollbacks", 20},
     {"drill_recoveries", 20},
+    {"drill_backlogs", 10},
     {"drill_orphans_moved", 20},
     {"drill_orphans_without_row", 20},
     {"drill_orphans_in_groups", 20},

@@ -1,5 +1,6 @@
 #include "sim/run/runner/mutants.h"
 
+#include "sim/run/runner/drills/backlog_drill.h"
 #include "sim/run/workloads/workloads.h"
 
 namespace dogfs::sim {
@@ -607,6 +608,7 @@ std::vector<Mutant> relay_mutants() {
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : backlog_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : relay_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : repair_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : storage_mutants()) all.push_back(mutant);

@@ -184,6 +184,7 @@ class Run {
   void judge(bool verified) {
     const MergedLog& log = census_.finish();
     lookout_.finish();
+    cluster_.turns().judge(violations_);
     workloads_.judge({.verified = verified, .commands = &log.commands(), .log = &log});
     if (MUTANT("CANARY")) violations_.add(Oracle::kCanary, "the canary sings");
   }

@@ -355,6 +355,7 @@ enum class Drill : uint8_t {
   kRollback,
   kRecovery,
   kOrphans,
+  kBacklog,
   kLostGroup,
   kLayout
 };

@@ -103,6 +103,7 @@ class Leader {
     }
     return out;
   }
+  uint64_t rows_visited() const { return rows_.all - rows_.applying; }
   NodeState state_of(NodeId node) const { return group->state().cluster_map().find(node)->state; }
 
   Env& env;
@@ -133,7 +134,8 @@ class Leader {
     CHECK_MESSAGE(ended.has_value(), ended.error().message);
   }
 
-  MetadataState state_;
+  RowCounts rows_;
+  MetadataState state_{&rows_, newest_cluster_version(), kRowsPerTurn};
   std::unique_ptr<RaftServer> raft_;
   RequestId request_;
 };
@@ -441,6 +443,46 @@ Task<> at_most_eight(Leader& leader) {
 TEST_CASE("a chunk server is given a few append blocks to work on at a time") {
   play(at_most_eight);
 }
+
+Task<> many_wait(Leader& leader) {
+  const ClientId client = co_await with_servers(leader, 1);
+  co_await leader.must(EnableMounts{}, client);
+  for (int i = 0; i < 40; ++i) {
+    const auto own = std::get<ClientRegistered>(*co_await leader.must(RegisterClient{})).client;
+    co_await leader.must(CreateEntry{.path = "/lingers"}, own);
+    co_await leader.must(RemoveEntry{.path = "/lingers"}, own);
+    const auto block = co_await leader.begin_append(own, fmt::format("/log-{}", i));
+    if (i % 2 == 0) co_await leader.must(BeginSeal{block.file, block.block.block});
+    leader.liveness->heard(NodeId(11));
+  }
+  co_await leader.hear_for(NodeId(11), 4s);
+  const uint64_t before = leader.rows_visited();
+  CHECK_GT(before, 40);
+  co_await leader.hear_for(NodeId(11), 5s);
+  CHECK_LT(leader.rows_visited() - before, 20);
+}
+
+TEST_CASE("sessions, removed files and append blocks cost no work while they wait") {
+  play(many_wait);
+}
+
+Task<> disk_fills_up(Leader& leader) {
+  constexpr NodeId kServer(11);
+  const ClientId client = co_await with_servers(leader, 1);
+  const auto upload =
+      std::get<UploadStarted>(*co_await leader.must(StartUpload{.path = "/file"}, client));
+  AllocateBlocks allocate{.file = upload.file, .epoch = upload.epoch, .lengths = {1000}};
+  co_await leader.must(std::move(allocate), client);
+  co_await leader.must(ExpireLease{upload.file, upload.epoch});
+  co_await leader.hear_for(kServer, 7s);
+  CHECK_EQ(leader.deletion->freeing(kServer).waiting_bytes, 1000);
+  CHECK_GE(leader.deletion->freeing(kServer).next_seconds, 3);
+  co_await leader.must(SetNodeSpace{kServer, limits::kGiB, limits::kGiB});
+  co_await leader.hear_for(kServer, 2s);
+  CHECK((leader.deletion->freeing(kServer) == proto::FreeingReport{.ordered_bytes = 1000}));
+}
+
+TEST_CASE("a disk that fills up shortens a grace that has begun") { play(disk_fills_up); }
 
 Task<> former_generations(Leader& leader) {
   const ClientId client = co_await with_servers(leader, 3);

@@ -5,10 +5,12 @@
 #include <vector>
 
 #include "core/namespace/api/cluster_version.h"
+#include "sim/check/service/turn_watch.h"
 #include "sim/run/runner/costs/cost_run.h"
 #include "sim/run/runner/costs/everyday_work.h"
 #include "sim/run/runner/costs/mount_work.h"
 #include "sim/run/runner/costs/request_run.h"
+#include "sim/run/runner/drills/backlog_drill.h"
 
 #include "tests/sanitizer.h"
 
@@ -82,6 +84,29 @@ TEST_CASE("no request does more work than its ceiling" * doctest::skip(kSanitize
     if (row.request == "get-4k" && row.part == "client")
       for (const double count : row.work) CHECK_GT(count, 0);
   }
+}
+
+TEST_CASE("background work keeps its ceilings at N and 10 N" * doctest::skip(kSanitized)) {
+  for (const uint64_t blocks : kBackgroundBlocks) {
+    const BackgroundCosts costs = count_background_costs(blocks);
+    for (const Violation& violation : costs.violations) FAIL_CHECK(describe(violation));
+    REQUIRE_EQ(costs.phases.size(), 9);
+    CHECK_GT(costs.phases.back().rows, blocks);  // a blind meter would pass every ceiling
+  }
+}
+
+TEST_CASE("a long turn is a violation, and a long log entry is not") {
+  TurnWatch turns;
+  metadata::RowCounts& counts = *turns.counter(10);
+  Violations violations;
+  counts = {.all = 1040, .applying = 1000};
+  turns.event_ended({});
+  turns.judge(violations);
+  CHECK(violations.empty());
+  counts.all += 41;
+  turns.event_ended({});
+  turns.judge(violations);
+  CHECK_EQ(violations.count(Oracle::kBackground), 1);
 }
 
 TEST_CASE("the costs of cluster version 12 exceed the ceilings, and repeat exactly" *

@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "core/namespace/store/groups/group_rows.h"
+#include "core/namespace/store/row_budget.h"
 #include "core/raft/messages.h"
 #include "sim/run/cluster/cluster.h"
 #include "sim/run/cluster/raft_watch.h"
@@ -23,14 +24,14 @@ struct WorkCounts {
   uint64_t messages = 0;
   uint64_t entries = 0;
   uint64_t transactions = 0;
-  uint64_t rows = 0;
+  metadata::RowCounts rows;
   uint64_t chunk_bytes = 0;  // between the client and chunk servers; no column of the table
 };
 
 class CostMeter {
  public:
   // For MetadataNodeOptions::rows_read.
-  uint64_t* rows_read() { return &counts_.rows; }
+  metadata::RowCounts* rows_read() { return &counts_.rows; }
   // Takes the hooks of the fabric and of `watch`.
   void attach(Cluster& cluster, RaftWatch& watch);
   const WorkCounts& counts() const { return counts_; }

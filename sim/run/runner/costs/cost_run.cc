@@ -47,7 +47,7 @@ Costs work_between(const WorkCounts& from, const WorkCounts& to) {
           static_cast<double>(to.messages - from.messages),
           static_cast<double>(to.entries - from.entries),
           static_cast<double>(to.transactions - from.transactions),
-          static_cast<double>(to.rows - from.rows)};
+          static_cast<double>(to.rows.all - from.rows.all)};
 }
 
 class CostRun {

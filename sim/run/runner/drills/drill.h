@@ -13,6 +13,8 @@ namespace dogfs::sim {
 RunResult run_maintenance_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Splits a cluster whose metadata servers share machines, crowds a group, and loses a server.
 RunResult run_layout_drill(uint64_t seed, const RunOptions& options);
+// Removes many blocks beside a dead chunk server and an election, and counts the leaders' work.
+RunResult run_backlog_drill(uint64_t seed, const RunOptions& options);
 // Restores all metadata servers from copies, and then takes one of the two ways out.
 RunResult run_rollback_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Loses the majority of a partitioned cluster, and recovers it by force from two survivors.

@@ -57,6 +57,7 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kOrphans: return run_orphan_drill(seed, secure, options);
     case Drill::kLostGroup: return run_lost_group_drill(seed, secure, options);
     case Drill::kLayout: return run_layout_drill(seed, options);
+    case Drill::kBacklog: return run_backlog_drill(seed, options);
     case Drill::kNone: break;
   }
   return {};
@@ -204,6 +205,7 @@ Task<> DrillStage::read_files(Desk desk) {
 
 RunResult DrillStage::result() {
   witness_.finish();
+  cluster_.turns().judge(violations_);
   RunResult result;
   result.trace_hash = world_.trace_hash();
   result.events = world_.events();

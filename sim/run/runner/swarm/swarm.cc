@@ -428,6 +428,7 @@ void draw_operations(Random random, Scenario& scenario) {
   if (drill == 4) scenario.drill = Drill::kRecovery;
   if (drill == 5) scenario.drill = Drill::kOrphans;
   if (drill == 6 && random.chance(1, 2)) scenario.drill = Drill::kLostGroup;
+  if (drill == 6 && scenario.drill == Drill::kNone) scenario.drill = Drill::kBacklog;
   if (drill == 11) scenario.drill = Drill::kLayout;
 }
 

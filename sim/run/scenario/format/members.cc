@@ -228,8 +228,8 @@ void title_members(Fields field, Scenario& scenario) {
 }
 
 void course_members(Fields field, Scenario& scenario) {
-  constexpr std::string_view kDrills[] = {"",        "maintenance", "rollback", "recovery",
-                                          "orphans", "lost_group",  "layout"};
+  constexpr std::string_view kDrills[] = {"",        "maintenance", "rollback",   "recovery",
+                                          "orphans", "backlog",     "lost_group", "layout"};
   field("budget", scenario.within_budget);
   field("operator_every", scenario.operator_every);
   field("drain_every", scenario.drain_every);

@@ -1,0 +1,219 @@
+#include "sim/run/runner/drills/backlog_drill.h"
+
+#include <chrono>
+#include <functional>
+#include <utility>
+
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/client/procedures/hollow_file.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/metadata/metadata_node.h"
+#include "nodes/transport/session.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/drills/drill_stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+// The ceiling of a phase is the sum of these, and of its own rows for each block.
+constexpr uint64_t kIdleRowsPerSecond = 20;  // of each group, with one question for the status
+constexpr uint64_t kRowsPerBlockAndElection = 9;
+
+constexpr uint64_t kBlocksOfHollowFile = 200;
+constexpr uint64_t kBlocksPerOpenUpload = 40;
+constexpr Duration kBacklogWatched = 10s;
+constexpr Duration kBacklogClearedWithin = 200s;
+
+struct BacklogShape {
+  ClusterShape cluster;
+  uint64_t blocks = 0;
+  uint32_t groups = 1;
+  uint64_t rows_per_turn = metadata::kRowsPerTurn;
+};
+
+ClusterShape with_long_waits(ClusterShape shape) {
+  shape.deletion_grace = 40s;
+  shape.rebuild_after = shape.lease_silence = shape.session_silence = std::chrono::hours(1);
+  return shape;
+}
+
+// A shard report would find the hollow files lost.
+Cluster::Tuning backlog_tuning(uint64_t rows_per_turn) {
+  return {.metadata = [rows_per_turn](nodes::MetadataNodeOptions& options) {
+    options.report_every = std::chrono::hours(1);
+    options.rows_per_turn = rows_per_turn;
+  }};
+}
+
+class BacklogDrill {
+ public:
+  BacklogDrill(uint64_t seed, const BacklogShape& shape, const RunOptions& options)
+      : shape_(shape),
+        stage_(seed, with_long_waits(shape.cluster), true, options,
+               backlog_tuning(shape.rows_per_turn)) {}
+
+  RunResult run() {
+    stage_.cluster().start();
+    stage_.world().run_for(5s);
+    if (stage_.await_whole() && step("stores files", [this](Desk desk) { return fill(desk); }))
+      go_through_phases();
+    return stage_.result();
+  }
+  const std::vector<BackgroundCosts::Phase>& phases() const { return phases_; }
+
+ private:
+  using Work = std::function<Task<Result<void>>(Desk)>;
+  using Goal = std::function<bool(const metadata::Counters&)>;
+
+  void go_through_phases() {
+    Cluster& cluster = stage_.cluster();
+    Host& absent = *cluster.chunk().back();
+    const auto for_a = [](Duration time) {
+      return [time](Desk desk) { return watch(desk, time); };
+    };
+    const auto until = [](const Goal& goal) {
+      return [goal](Desk desk) { return await(desk, goal); };
+    };
+    ++stage_.tally()["drill_backlogs"];
+    phase("blocks-are-stored", 0, for_a(kBacklogWatched));
+    absent.power_off();
+    phase("server-dies", 5, for_a(20s));
+    phase("server-stays-dead", 0, for_a(kBacklogWatched));
+    phase("tree-is-removed", 8, [this](Desk desk) { return remove(desk); });
+    phase("garbage-waits", 0, for_a(kBacklogWatched));
+    cluster.restart(*cluster.leader());
+    phase("leader-changes", 0, for_a(kBacklogWatched));
+    phase("shards-are-deleted", 8 + 3 * shape_.cluster.chunk,
+          until([this](const metadata::Counters& now) {
+            return now.garbage_bytes * shape_.cluster.chunk <= garbage_bytes_;
+          }));
+    phase("orders-wait-for-server", 0, for_a(kBacklogWatched));
+    absent.boot();
+    phase("server-returns", 10,
+          until([](const metadata::Counters& now) { return now.garbage_blocks == 0; }));
+  }
+
+  void phase(std::string_view name, uint64_t rows_per_block, const Work& work) {
+    if (!stage_.violations().empty()) return;
+    TurnWatch& turns = stage_.cluster().turns();
+    const Instant begun = stage_.world().now();
+    const uint64_t rows_before = turns.rows();
+    turns.take_longest();
+    if (!step(fmt::format("watches the phase {}", name), work)) return;
+    // The work of an election may reach into the next phase.
+    for (const auto& [id, group] : stage_.watch().groups())
+      for (const Instant won : group.expiry.elections())
+        if (won > begun - 2s) rows_per_block += kRowsPerBlockAndElection;
+    const auto seconds = static_cast<uint64_t>((stage_.world().now() - begun) / 1s);
+    const uint64_t rows = turns.rows() - rows_before;
+    const uint64_t most =
+        kIdleRowsPerSecond * seconds * shape_.groups + rows_per_block * shape_.blocks;
+    phases_.push_back({name, rows, most, turns.take_longest(), turns.limit()});
+    if (rows > most)
+      stage_.violations().add(Oracle::kBackground,
+                              "with {} blocks the phase {} took {} rows; at most {} are allowed",
+                              shape_.blocks, name, rows, most);
+  }
+
+  bool step(const std::string& what, const Work& work) {
+    return stage_.perform(what, [=, this](Desk desk) { return demand(work(desk), what); });
+  }
+  Task<> demand(Task<Result<void>> work, std::string what) {
+    if (const auto done = co_await std::move(work); !done)
+      stage_.violations().add(Oracle::kLiveness, "the operator {}: {}", what, done.error());
+  }
+
+  Task<Result<void>> fill(Desk desk) const {
+    if (shape_.groups > 1) {
+      nodes::GroupsChange change;
+      change.action = nodes::GroupsChange::Action::kSplit;
+      change.into = shape_.groups;
+      CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+      co_await desk.env.sleep(kBacklogWatched);
+    }
+    CO_TRY_VOID(co_await desk.client.make_directory("/old", false, std::nullopt));
+    for (uint64_t i = 0; i < shape_.blocks / kBlocksOfHollowFile; ++i)
+      CO_TRY_VOID(co_await nodes::put_hollow_file(desk.client, fmt::format("/old/{}", i),
+                                                  kBlocksOfHollowFile));
+    for (uint64_t i = 0; i < shape_.blocks / kBlocksPerOpenUpload; ++i)
+      CO_TRY_VOID(
+          co_await desk.client.put_parts().session.execute(metadata::StartUpload{.path = "/open"}));
+    co_await desk.env.sleep(kBacklogWatched);
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> remove(Desk desk) {
+    CO_TRY_VOID(co_await desk.client.remove("/old", true, true));
+    CO_TRY_VOID(co_await await(desk, [this](const metadata::Counters& now) {
+      garbage_bytes_ = now.garbage_bytes;
+      return now.blocks == 0;
+    }));
+    co_await desk.env.sleep(2s);
+    co_return Result<void>();
+  }
+
+  static Task<Result<void>> watch(Desk desk, Duration time) {
+    for (const Instant end = desk.env.now() + time; desk.env.now() < end;) {
+      co_await desk.client.metadata_status();
+      co_await desk.env.sleep(1s);
+    }
+    co_return Result<void>();
+  }
+
+  static Task<Result<void>> await(Desk desk, Goal goal) {
+    for (const Instant end = desk.env.now() + kBacklogClearedWithin; desk.env.now() < end;) {
+      const auto status = co_await desk.client.cluster_status();
+      co_await desk.env.sleep(1s);
+      if (status && goal(status->counters)) co_return Result<void>();
+    }
+    co_return fail(Code::kDeadline, "the backlog is not cleared after {} s",
+                   kBacklogClearedWithin / 1s);
+  }
+
+  const BacklogShape shape_;
+  DrillStage stage_;
+  uint64_t garbage_bytes_ = 0;  // before any was deleted
+  std::vector<BackgroundCosts::Phase> phases_;
+};
+
+}  // namespace
+
+// A small budget lets a small backlog stand for a large backlog.
+RunResult run_backlog_drill(uint64_t seed, const RunOptions& options) {
+  Random random = Random(seed).fork("backlog drill");
+  const BacklogShape shape{.cluster = draw_drill_shape(random, false),
+                           .blocks = kBlocksOfHollowFile * random.between(5, 10),
+                           .groups = static_cast<uint32_t>(random.between(1, 2)),
+                           .rows_per_turn = 256};
+  return BacklogDrill(seed, shape, options).run();
+}
+
+BackgroundCosts count_background_costs(uint64_t blocks) {
+  BacklogShape shape{.cluster = {}, .blocks = blocks};
+  shape.cluster.chunk = 3;
+  shape.cluster.policy = "rs-2-1";
+  const RunOptions options{};
+  BacklogDrill drill(1, shape, options);
+  RunResult result = drill.run();
+  return {drill.phases(), std::move(result.violations)};
+}
+
+std::vector<Mutant> backlog_mutants() {
+  return {
+      {"M4000", "one turn reads all new garbage", {Oracle::kBackground}, "drill_backlogs"},
+      {"M4001",
+       "garbage that waits is read again and again",
+       {Oracle::kBackground},
+       "drill_backlogs"},
+      {"M4002",
+       "a new leader knows only the garbage of its own term",
+       {Oracle::kSpace, Oracle::kLiveness},
+       "drill_backlogs"},
+      {"M4003",
+       "repair ignores the changed row of a sound block",
+       {Oracle::kRedundancy, Oracle::kStatus, Oracle::kRepairBound},
+       "blocks_repaired"},
+  };
+}
+
+}  // namespace dogfs::sim

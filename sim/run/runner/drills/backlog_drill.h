@@ -1,0 +1,33 @@
+#pragma once
+// The drill of backlogs (drill.h) as a table of costs: the rows that the metadata servers visit
+// outside log entries, in each phase of a mass removal. A phase in which things only wait has the
+// same ceiling at any size. The result is a function of the number of blocks.
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "sim/check/mutant.h"
+#include "sim/check/violation.h"
+
+namespace dogfs::sim {
+
+inline constexpr std::array<uint64_t, 2> kBackgroundBlocks = {2'000, 20'000};
+
+struct BackgroundCosts {
+  struct Phase {
+    std::string_view name;
+    uint64_t rows = 0;
+    uint64_t rows_max = 0;
+    uint64_t longest_turn = 0;
+    uint64_t longest_turn_max = 0;
+  };
+  std::vector<Phase> phases;
+  std::vector<Violation> violations;  // counts above their ceilings are among these
+};
+
+BackgroundCosts count_background_costs(uint64_t blocks);
+std::vector<Mutant> backlog_mutants();
+
+}  // namespace dogfs::sim

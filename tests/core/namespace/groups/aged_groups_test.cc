@@ -1,0 +1,119 @@
+// A change of the settings whose coordinator is lost, and trees that were large before a split.
+
+#include "core/namespace/partition/alone.h"
+#include "core/namespace/store/tables.h"
+
+#include "tests/core/namespace/groups/groups_fixture.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::metadata {
+namespace {
+
+// The upper group holds `path`, and never hears the outcome of a change of the settings.
+class PendingSettings : public GroupsFixture {
+ public:
+  explicit PendingSettings(const Operation& change, uint32_t version = kLatestClusterVersion)
+      : GroupsFixture(version), upper_(split(kRootGroup)) {
+    REQUIRE(ask(MakeDirectory{.path = "/top"}));
+    for (int i = 0; last_asked != upper_; ++i) {
+      path = fmt::format("/top/{}", i);
+      REQUIRE(ask(PutInline{.path = path}));
+    }
+    delays_outcomes = true;
+    REQUIRE(ask(change));
+    REQUIRE_EQ(groups.at(upper_).tables().locks().size(), 1u);
+  }
+
+  bool waits(const Operation& operation) {
+    const Response response =
+        apply(upper_, leader_operation(operation) ? Command{.operation = operation}
+                                                  : request_to(upper_, operation));
+    REQUIRE(response);
+    return *response == Reply(Unfinished{.locked = true});
+  }
+  bool reads() const {
+    const StateMachine& state = groups.at(upper_);
+    return !read_alone(state.tables(), [&] { CHECK(state.stat(path)); });
+  }
+
+  std::string path;
+
+ private:
+  const GroupId upper_;
+};
+
+TEST_CASE("a pending change of the trash stops removals, but no read and no put") {
+  PendingSettings fs(SetTrash{.seconds = 1000});
+  CHECK(fs.reads());
+  CHECK_FALSE(fs.waits(PutInline{.path = fs.path, .content = "new"}));
+  CHECK(fs.waits(Remove{.path = fs.path}));
+  CHECK(fs.waits(AdvanceTrash{0, 20}));
+  CHECK(fs.waits(SetTrash{.seconds = 0}));
+  CHECK(fs.waits(PutInline{.path = fs.path, .content = std::string(limits::kInlineBytesMax, 'x')}));
+}
+
+TEST_CASE("a pending change of the rules stops puts, but no read") {
+  PendingSettings mounts(EnableMounts{});
+  PendingSettings older(SetTrash{.seconds = 1000}, kAgingVersion - 1);
+  for (PendingSettings* fs : {&mounts, &older}) {
+    CHECK(fs->reads());
+    CHECK(fs->waits(PutInline{.path = fs->path}));
+  }
+}
+
+class GrownBucket : public GroupsFixture {
+ public:
+  GrownBucket() { REQUIRE(ask(MakeDirectory{.path = "/box"})); }
+
+  void put(const std::string& key) {
+    REQUIRE(ask(PutInline{.content = "x", .object = ObjectWrite{{{"box"}, key}}}));
+  }
+  void erase(const std::string& key) { REQUIRE(ask(DeleteObject{{{"box"}, key}})); }
+  Slot slot_at(const std::string& path) {
+    return slot_of(std::get<Attributes>(read(StatQuery{path}).value()).id);
+  }
+  void fill_slot_of(const std::string& path) {
+    const Slot full = slot_at(path);
+    groups.at(owner_of(full)).tables().put(full, SlotRow{.next_inode = 100'000});
+  }
+};
+
+TEST_CASE(
+    "small folders stay in a full slot, and are deleted after a split without a transaction") {
+  GrownBucket fs;
+  SUBCASE("before the first split") {}
+  SUBCASE("between two splits") { fs.split(kRootGroup); }
+  fs.put("blobs/first/data");
+  fs.fill_slot_of("/box/blobs");
+  for (int i = 0; i < 30; ++i) fs.put(fmt::format("blobs/{}/data", i));
+  fs.split(fs.owner_of(fs.slot_at("/box/blobs")));
+  const uint64_t rounds = fs.lock_rounds;
+  for (int i = 0; i < 30; ++i) fs.erase(fmt::format("blobs/{}/data", i));
+  CHECK_EQ(fs.lock_rounds, rounds);
+  fs.check();
+}
+
+TEST_CASE("a folder with large siblings leaves a full slot") {
+  GrownBucket fs;
+  for (int i = 0; i < 300; ++i) fs.put(fmt::format("days/1/{}", i));
+  fs.fill_slot_of("/box/days");
+  fs.put("days/2/0");
+  CHECK_NE(fs.slot_at("/box/days/2"), fs.slot_at("/box/days"));
+}
+
+TEST_CASE("a deletion in a striped folder asks no other group whether the folder is empty") {
+  GrownBucket fs;
+  for (int i = 0; i < 20; ++i) fs.put(fmt::format("flat/old{}", i));
+  fs.split(kRootGroup, 10);
+  for (int i = 0; i < 20; ++i) fs.put(fmt::format("flat/new{}", i));
+  const uint64_t rounds = fs.lock_rounds;
+  for (int i = 0; i < 20; ++i) fs.erase(fmt::format("flat/new{}", i));
+  CHECK_EQ(fs.lock_rounds, rounds);
+  for (int i = 0; i < 20; ++i) fs.erase(fmt::format("flat/old{}", i));
+  CHECK_FALSE(fs.read(StatQuery{"/box/flat"}));
+  fs.check();
+}
+
+}  // namespace
+}  // namespace dogfs::metadata
