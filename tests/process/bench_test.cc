@@ -131,6 +131,20 @@ TEST_CASE("the benchmark of failover kills leaders and sees writes succeed again
   CHECK_EQ(processes_about(place), 0);
 }
 
+TEST_CASE("the benchmark of removal samples puts before and during a removal") {
+  const TemporaryDirectory scratch;
+  const std::string place = scratch / "place";
+  const Outcome bench =
+      run(scratch, {"bench", "removal", "--dir", place, "--blocks", "500", "--real-blocks", "20",
+                    "--samples", "2", "--seconds", "0.1", "--json"});
+  INFO(bench.out, bench.err);
+  REQUIRE_EQ(bench.exit_code, 0);
+  const auto lines = bench.lines();
+  CHECK_EQ(lines.front().at("blocks_left"), 500);
+  CHECK(lines.back().at("ratio") > 0);
+  CHECK(!fs::exists(place));
+}
+
 TEST_CASE("the benchmark of growth creates files and restarts a server") {
   const TemporaryDirectory scratch;
   const std::string place = scratch / "place";
