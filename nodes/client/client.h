@@ -297,7 +297,7 @@ class Client {
   // The time by which ages are judged. kUnsupported below cluster version 17.
   Task<Result<ClusterTime>> cluster_time();
   // Makes every metadata server believe the clocks that it hears, after a jump that no second
-  // machine can confirm. For administrators. kUnavailable: a server did not answer.
+  // machine can confirm. For administrators. An error names a server that was not told.
   Task<Result<ClusterTime>> accept_time();
   // Asks every metadata server of ClientOptions.
   Task<std::vector<MetadataServer>> metadata_status();

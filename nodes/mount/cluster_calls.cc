@@ -1,6 +1,5 @@
 #include "nodes/mount/cluster_calls.h"
 
-#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/encryption/plain_refusals.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/read/append_tail.h"
@@ -78,8 +77,7 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
     ++parts_.counts.entries;
     const Instant asked = parts_.env.now();
     auto done = co_await session.execute_for<metadata::InodeChanged>(operation);
-    if (done && parts_.cluster_version >= metadata::kAgingVersion)
-      parts_.clock.hear(done->value.time, asked);
+    if (done) parts_.clock.hear(done->value.time, asked);
     if (done) co_return std::move(done->value);
     if (!co_await outwait(done.error(), &backoff)) co_return fail(std::move(done).error());
   }

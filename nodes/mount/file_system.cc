@@ -2,6 +2,7 @@
 
 #include "core/env/alarm.h"
 #include "core/env/cancel_scope.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "nodes/transport/session.h"
 
@@ -80,6 +81,10 @@ Task<Result<void>> FileSystem::attach() {
     co_return fail(Code::kNotFound, "there is no directory {}", metadata::shown(path));
   if (found.value.asker && !found.value.asker->user.empty()) parts_.user = found.value.asker;
   parts_.cluster_version = found.value.cluster_version;
+  // Otherwise the first change brings the time.
+  if (parts_.cluster_version >= metadata::kAgingVersion)
+    if (const auto time = co_await parts_.client.cluster_time())
+      parts_.clock.hear(time->stamp, parts_.env.now());
   root->own_path = found.value.opening.path;
   parts_.inodes.set_root(root);
   parts_.inodes.accept(*root, std::move(found.value.status), asked);

@@ -38,6 +38,9 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kSlowServers: return "slow_servers";
     case Oracle::kRepairBound: return "repair_bound";
     case Oracle::kRollback: return "rollback";
+    case Oracle::kTrustedTime: return "trusted_time";
+    case Oracle::kMemoryBudget: return "memory_budget";
+    case Oracle::kLargeDisks: return "large_disks";
     case Oracle::kRights: return "rights";
     case Oracle::kLockout: return "lockout";
     case Oracle::kLiveness: return "liveness";
@@ -87,6 +90,9 @@ std::string_view broken_promise(Oracle oracle) {
     case Oracle::kRepairBound: return "a block without a margin was not repaired in time";
     case Oracle::kGroupLayout: return "a metadata group lay on the wrong servers";
     case Oracle::kRollback: return "metadata from old copies were believed";
+    case Oracle::kTrustedTime: return "a wrong clock changed when a file expires";
+    case Oracle::kMemoryBudget: return "a metadata server did not keep to its budget of memory";
+    case Oracle::kLargeDisks: return "a chunk server's layout or start would fail on a large disk";
     case Oracle::kRights: return "somebody acted without the right";
     case Oracle::kLockout: return "somebody with the right stayed locked out";
     case Oracle::kLiveness: return "the cluster did not make progress in time";

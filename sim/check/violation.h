@@ -50,6 +50,9 @@ enum class Oracle : uint8_t {
   kSlowServers,          // only a slow server is called slow, and only while it is
   kRepairBound,          // a block without a margin is repaired in time
   kRollback,             // metadata from old copies are noticed, and destroy nothing
+  kTrustedTime,          // one wrong clock deletes nothing and ends no retention
+  kMemoryBudget,         // the metadata stay within the memory, and can be read and removed
+  kLargeDisks,           // shards spread over subdirectories, and a start reads few of them
   kRights,               // nobody acts without the right
   kLockout,              // nobody with the right stays locked out
   kLiveness,             // progress once the faults stop

@@ -202,7 +202,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is running out of memory."
-          next_step: "Add memory. For a metadata server, removing files or a lower dogfs admin inline helps, too."
+          next_step: "Add memory. A metadata server refuses new files from 85 % on; removing files helps there, too."
+
+      - alert: DogfsClockWrong
+        expr: dogfs_clock_error_seconds > 60 or dogfs_clock_doubt_seconds > 60
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is wrong or not confirmed."
+          next_step: "Set the clocks, and run dogfs admin clock."
 
       - alert: DogfsAuditLogFailing
         expr: increase(dogfs_audit_failures_total[15m]) > 0

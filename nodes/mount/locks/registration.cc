@@ -21,7 +21,9 @@ Task<Result<void>> Registration::announce() {
   const metadata::AnnounceMount request{
       {parts_.handover.token, cut(options.host), cut(options.mount_point), cut(options.path)},
       has_ended_};
+  const Instant announced = parts_.env.now();
   CO_TRY(answer, co_await parts_.puts.session.execute_for<metadata::InodeChanged>(request));
+  parts_.clock.hear(answer.value.time, announced);
   parts_.cluster_version = std::max(parts_.cluster_version, metadata::kRegainedLocksVersion);
   if (answer.value.obstacle == metadata::Obstacle::kEvicted) claims_.note_eviction();
   co_return Result<void>();

@@ -1,6 +1,7 @@
 #include "sim/run/runner/mutants.h"
 
 #include "sim/run/runner/drills/backlog_drill.h"
+#include "sim/run/runner/drills/drill_mutants.h"
 #include "sim/run/workloads/workloads.h"
 
 namespace dogfs::sim {
@@ -610,6 +611,7 @@ std::vector<Mutant> all_mutants() {
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : backlog_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : relay_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : small_drill_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : repair_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : storage_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : gateway_mutants()) all.push_back(mutant);

@@ -357,6 +357,9 @@ enum class Drill : uint8_t {
   kOrphans,
   kBacklog,
   kLostGroup,
+  kClock,
+  kMemory,
+  kLargeDisk,
   kLayout
 };
 

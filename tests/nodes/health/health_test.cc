@@ -96,6 +96,10 @@ TEST_CASE("status warns from 80 % of a metadata server's memory on, if the serve
   CHECK_EQ(finding.what, "nearly out of memory: meta-1 (80 % of 1000 MiB used)");
   --member.memory_bytes;
   CHECK_EQ(cluster.codes(), "");
+  member.memory_bytes = member.memory_needed_bytes = 850 * limits::kMiB;
+  CHECK(findings(cluster.group, cluster.status).at(0).what.contains("only reads and removals"));
+  member.memory_needed_bytes /= 2;
+  CHECK_EQ(cluster.codes(), "");
 }
 
 TEST_CASE("status names a server that refuses requests for overload") {

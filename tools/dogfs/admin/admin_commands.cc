@@ -11,6 +11,7 @@
 #include "tools/dogfs/admin/admin_disks.h"
 #include "tools/dogfs/admin/admin_servers.h"
 #include "tools/dogfs/admin/admin_session.h"
+#include "tools/dogfs/admin/clock_command.h"
 #include "tools/dogfs/admin/groups_commands.h"
 #include "tools/dogfs/admin/mounts_commands.h"
 #include "tools/dogfs/admin/ok_to_stop.h"
@@ -477,6 +478,7 @@ void add_admin_commands(CLI::App& admin, Output& output) {
   add_policy_command(admin, output);
   add_placement_command(admin, output);
   add_inline_command(admin, output);
+  add_clock_command(admin, output);
   add_stand_ins_command(admin, output);
 }
 

@@ -23,6 +23,12 @@ RunResult run_recovery_drill(uint64_t seed, bool secure, const RunOptions& optio
 RunResult run_orphan_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Takes the quorum of one of four groups, and demands that the others do not notice.
 RunResult run_lost_group_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Sets one clock after the other wrong by years, under lifecycles, locks and a trash.
+RunResult run_clock_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Fills the memory of one metadata server, and frees it again.
+RunResult run_memory_drill(uint64_t seed, bool secure, const RunOptions& options);
+// Upgrades a chunk server with a flat directory, cuts the migration, and counts reads of starts.
+RunResult run_large_disk_drill(uint64_t seed, const RunOptions& options);
 
 // The drill that the scenario names.
 RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& options);

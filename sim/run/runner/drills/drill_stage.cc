@@ -23,6 +23,10 @@ constexpr int kReadsMax = 10;  // an open log has to be sealed first when its pr
 constexpr const char* kRecordsFile = "/records";
 constexpr std::string_view kInDrill = "in the drill after the run, ";
 
+Task<> keep_step_outcome(Task<Result<void>> work, Result<void>& outcome) {
+  outcome = co_await std::move(work);
+}
+
 }  // namespace
 
 ClusterShape draw_drill_shape(Random& random, bool secure) {
@@ -58,6 +62,9 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kLostGroup: return run_lost_group_drill(seed, secure, options);
     case Drill::kLayout: return run_layout_drill(seed, options);
     case Drill::kBacklog: return run_backlog_drill(seed, options);
+    case Drill::kClock: return run_clock_drill(seed, secure, options);
+    case Drill::kMemory: return run_memory_drill(seed, secure, options);
+    case Drill::kLargeDisk: return run_large_disk_drill(seed, options);
     case Drill::kNone: break;
   }
   return {};
@@ -115,6 +122,14 @@ bool DrillStage::perform(std::string_view what, DeskWork work) {
   while (!process.ended() && world_.now() < deadline) world_.run_for(kPollEvery);
   if (!process.ended()) violations_.add(Oracle::kLiveness, "the operator {} without end", what);
   operator_.crash();
+  return violations_.empty();
+}
+
+bool DrillStage::demand(Oracle oracle, std::string_view what,
+                        std::function<Task<Result<void>>(Desk)> work) {
+  Result<void> done;
+  perform(what, [&](Desk desk) { return keep_step_outcome(work(desk), done); });
+  if (!done) violations_.add(oracle, "the operator {}: {}", what, done.error());
   return violations_.empty();
 }
 

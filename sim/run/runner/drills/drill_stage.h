@@ -3,6 +3,7 @@
 // process of an operator, and the world runs until it has ended. A step that fails adds a violation
 // and returns false.
 
+#include <functional>
 #include <map>
 #include <string>
 
@@ -45,6 +46,8 @@ class DrillStage {
   std::map<std::string, std::string>& files() { return files_; }
 
   bool perform(std::string_view what, DeskWork work);
+  // The same for work whose error is a violation of that oracle.
+  bool demand(Oracle oracle, std::string_view what, std::function<Task<Result<void>>(Desk)> work);
   // As `dogfs status --wait healthy`.
   bool await_whole();
   // Files with blocks of their own; with `logs` also a small one and a record, which lie in append

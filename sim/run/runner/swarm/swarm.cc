@@ -1,6 +1,7 @@
 #include "sim/run/runner/swarm/swarm.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -420,7 +421,7 @@ void draw_access_keys(Random random, Scenario& scenario) {
   if (scenario.guarding.change_every > 0s && random.chance(1, 3)) scenario.guarding.key_makers = 12;
 }
 
-// In half of the runs somebody asks for the status all the time. A drill follows 15 in 24.
+// In half of the runs somebody asks for the status all the time. A drill follows most runs.
 void draw_operations(Random random, Scenario& scenario) {
   if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
   const uint64_t drill = random.below(12);
@@ -429,6 +430,8 @@ void draw_operations(Random random, Scenario& scenario) {
   if (drill == 5) scenario.drill = Drill::kOrphans;
   if (drill == 6 && random.chance(1, 2)) scenario.drill = Drill::kLostGroup;
   if (drill == 6 && scenario.drill == Drill::kNone) scenario.drill = Drill::kBacklog;
+  constexpr std::array kSmallDrills{Drill::kClock, Drill::kMemory, Drill::kLargeDisk};
+  if (drill == 9 || drill == 10) scenario.drill = kSmallDrills.at(random.below(3));
   if (drill == 11) scenario.drill = Drill::kLayout;
 }
 

@@ -229,7 +229,8 @@ void title_members(Fields field, Scenario& scenario) {
 
 void course_members(Fields field, Scenario& scenario) {
   constexpr std::string_view kDrills[] = {"",        "maintenance", "rollback",   "recovery",
-                                          "orphans", "backlog",     "lost_group", "layout"};
+                                          "orphans", "backlog",     "lost_group", "clock",
+                                          "memory",  "large_disk",  "layout"};
   field("budget", scenario.within_budget);
   field("operator_every", scenario.operator_every);
   field("drain_every", scenario.drain_every);

@@ -1,0 +1,184 @@
+// The drill of wrong clocks (drill.h). The operator's machine has the mount.
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/namespace/api/objects/labels.h"
+#include "core/namespace/api/objects/lock_labels.h"
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/gateway/gateway.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/workloads/mounts/kernel.h"
+#include "sim/run/workloads/objects/object_client.h"
+
+namespace dogfs::sim {
+namespace {
+
+// A day is a second. The rules outlast the wrong clocks.
+constexpr int kDrilledLifeSeconds = 45;
+constexpr Duration kSweptWithin = 2500ms;
+
+metadata::CreateBucket expiring_bucket() {
+  return {
+      "dated",
+      {{metadata::LabelKind::kXattr, std::string(metadata::kLifecycleLabel),
+        fmt::format("<LifecycleConfiguration><Rule><ID>all</ID><Status>Enabled</Status><Filter/>"
+                    "<Expiration><Days>{0}</Days></Expiration><AbortIncompleteMultipartUpload>"
+                    "<DaysAfterInitiation>{0}</DaysAfterInitiation>"
+                    "</AbortIncompleteMultipartUpload></Rule></LifecycleConfiguration>",
+                    kDrilledLifeSeconds)}}};
+}
+
+class ClockDrill {
+ public:
+  ClockDrill(uint64_t seed, bool secure, const RunOptions& options)
+      : random_(Random(seed).fork("clock drill")),
+        stage_(seed, draw_drill_shape(random_, secure), false, options),
+        gateway_(stage_.cluster().add_gateway()) {
+    gateway_.set_main([this](Env& env) { return serve_gateway(env); });
+  }
+
+  RunResult run() {
+    stage_.cluster().start();
+    stage_.world().run_for(3s);
+    if (!stage_.await_whole() || !step("makes a bucket", &ClockDrill::set_up))
+      return stage_.result();
+    gateway_.boot();
+    begun_ = stage_.world().now();
+    const Duration error = std::chrono::minutes(random_.between(2, 5'000'000));
+    const Duration either = random_.chance(1, 2) ? error : -error;
+    const std::vector<Host*>& chunk = stage_.cluster().chunk();
+    // The gateway shares the clock of each machine in turn.
+    if (outlasts(stage_.world().host("operator"), -error) &&
+        outlasts(*stage_.cluster().leader(), either) &&
+        outlasts(*stage_.cluster().leader(), -either) &&
+        outlasts(*chunk[random_.below(chunk.size())], either)) {
+      stage_.world().run_for(std::chrono::seconds(kDrilledLifeSeconds) + 2 * kSweptWithin);
+      step("looks for expired files", &ClockDrill::check_expired);
+    }
+    return stage_.result();
+  }
+
+ private:
+  bool step(std::string_view what, Task<Result<void>> (ClockDrill::*work)(Desk)) {
+    return stage_.demand(Oracle::kTrustedTime, what,
+                         [work, this](Desk desk) { return (this->*work)(desk); });
+  }
+
+  Task<> serve_gateway(Env& env) {
+    nodes::GatewayOptions options;
+    options.listen = stage_.cluster().gateway_address(gateway_.name());
+    options.client = stage_.cluster().client_options();
+    options.s3.keys = {access_key_of(model::Who::kRoot)};
+    options.lifecycle_day_seconds = 1;
+    nodes::Gateway gateway(env, std::move(options));
+    (void)co_await gateway.run();
+  }
+
+  bool outlasts(Host& machine, Duration error) {
+    stage_.world().trace().act(machine.name(), "has a clock that is off by {} s", error / 1s);
+    for (Host* host : {&machine, &gateway_}) host->set_wall_offset(error);
+    if (&machine == stage_.cluster().leader() && random_.chance(1, 2))
+      stage_.cluster().restart(machine);
+    ++stage_.tally()["drill_wrong_clocks"];
+    if (!step("writes", &ClockDrill::write) || !step("counts the files", &ClockDrill::check_kept))
+      return false;
+    for (Host* host : {&machine, &gateway_}) host->set_wall_offset({});
+    return step("counts the files by right clocks", &ClockDrill::check_kept);
+  }
+
+  Task<Result<void>> set_up(Desk desk) {
+    if (random_.chance(1, 4)) {
+      nodes::GroupsChange change;
+      change.action = nodes::GroupsChange::Action::kSplit;
+      change.into = 2;
+      CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+    }
+    CO_TRY_VOID(co_await desk.client.set_trash(90));
+    CO_TRY_VOID(co_await desk.client.change_objects(expiring_bucket()));
+    CO_TRY_VOID(co_await desk.client.make_directory("/locked", false, std::nullopt));
+    co_return Result<void>();
+  }
+
+  static Task<Result<void>> put(Desk desk, std::string path, metadata::Labels labels = {}) {
+    nodes::MemorySource nothing{std::string()};
+    nodes::PutOptions options;
+    options.attributes.labels = std::move(labels);
+    CO_TRY_VOID(co_await desk.client.put(std::move(path), nothing, std::move(options)));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> write(Desk desk) {
+    ++rounds_;
+    CO_TRY_VOID(co_await put(desk, fmt::format("/dated/put-{}", rounds_)));
+    CO_TRY_VOID(co_await desk.client.change_objects(
+        metadata::BeginMultipart{.name = {{"dated"}, "upload"}, .labels = {}, .nonce = rounds_}));
+    const int64_t now =
+        stage_.world().wall_start().seconds() + stage_.world().now().time_since_epoch() / 1s;
+    const metadata::RetentionRequest lock{.mode = metadata::RetentionMode::kCompliance,
+                                          .until = now + kDrilledLifeSeconds,
+                                          .asked_at = now + gateway_.wall_offset() / 1s};
+    CO_TRY_VOID(co_await put(desk, fmt::format("/locked/{}", rounds_), {lock.label()}));
+    CO_TRY_VOID(co_await put(desk, "/removed"));
+    CO_TRY_VOID(co_await desk.client.remove("/removed", false));
+    mount::MountOptions options;
+    options.path = "/dated";
+    posix::Kernel kernel(desk.env, desk.client, options);
+    co_return co_await kernel.serve([&] { return write_mounted(kernel); });
+  }
+
+  // A failure shows in the count of files.
+  Task<> write_mounted(posix::Kernel& kernel) const {
+    const auto file =
+        co_await kernel.open(kernel.root(), fmt::format("mounted-{}", rounds_),
+                             {.process = 1, .mode = {.writes = true}, .creates = true});
+    if (!file) co_return;
+    (void)co_await kernel.write(*file, 0, Buffer::copy("today"));
+    (void)co_await kernel.close(*file);
+  }
+
+  static Task<Result<size_t>> count_expiring(Desk desk) {
+    CO_TRY(files, co_await desk.client.list("/dated", "", 100));
+    CO_TRY(begun, co_await desk.client.ask_objects<metadata::KeyListing>(
+                      metadata::UploadsQuery{{"dated"}, {}}));
+    co_return files.listing.entries.size() + begun.uploads.size();
+  }
+
+  Task<Result<void>> check_kept(Desk desk) {
+    co_await desk.env.sleep(kSweptWithin);
+    CO_TRY(expiring, co_await count_expiring(desk));
+    CO_TRY(trash, co_await desk.client.list("/.trash", "", 100));
+    if (expiring != 3 * rounds_ || trash.listing.entries.size() != rounds_)
+      co_return fail(Code::kNotFound,
+                     "after {} s, {} of {} objects and uploads are left, and {} of {} in the trash",
+                     (stage_.world().now() - begun_) / 1s, expiring, 3 * rounds_,
+                     trash.listing.entries.size(), rounds_);
+    for (size_t round = 1; round <= rounds_; ++round)
+      if (co_await desk.client.remove(fmt::format("/locked/{}", round), false, true))
+        co_return fail(Code::kNotFound, "the retention of /locked/{} ended early", round);
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> check_expired(Desk desk) {
+    CO_TRY(left, co_await count_expiring(desk));
+    if (left == 0) co_return Result<void>();
+    co_return fail(Code::kExists, "{} of {} objects and uploads are overdue", left, 3 * rounds_);
+  }
+
+  Random random_;
+  DrillStage stage_;
+  Host& gateway_;
+  Instant begun_;
+  size_t rounds_ = 0;
+};
+
+}  // namespace
+
+RunResult run_clock_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  return ClockDrill(seed, secure, options).run();
+}
+
+}  // namespace dogfs::sim

@@ -1,0 +1,145 @@
+// The drill of a large disk (drill.h), scaled down by small batches.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/chunk/shard_batch.h"
+#include "core/namespace/api/cluster_version.h"
+#include "nodes/chunk/chunk_node.h"
+#include "nodes/client/memory_stream.h"
+#include "sim/check/content.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/drills/drill_stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr size_t kDrilledBatchShards = 8;
+constexpr size_t kFilesOfDiskRound = 60;
+constexpr size_t kReadsOfEmptyStart = 8;  // the identity and the other small files
+
+// Without redundancy no repair hides a loss.
+ClusterShape large_disk_shape() {
+  ClusterShape shape;
+  shape.metadata = shape.chunk = 1;
+  shape.policy = "rep-1";
+  shape.inline_bytes = 0;
+  shape.deletion_grace = 1s;
+  shape.version = metadata::kAgingVersion - 1;
+  return shape;
+}
+
+void use_small_batches(uint32_t, nodes::ChunkNodeOptions& options, HostOptions&) {
+  options.batch_shards_min = kDrilledBatchShards;
+}
+
+class LargeDiskDrill {
+ public:
+  LargeDiskDrill(uint64_t seed, const RunOptions& options)
+      : random_(Random(seed).fork("large disk drill")),
+        stage_(seed, large_disk_shape(), true, options, {.chunk = use_small_batches}),
+        host_(*stage_.cluster().chunk().front()) {}
+
+  RunResult run() {
+    stage_.cluster().start();
+    stage_.world().run_for(2s);
+    if (stage_.await_whole() && churn() && migrate() && churn() && starts_cheaply() &&
+        survives_damaged_index() && churn() && starts_cheaply())
+      stage_.read_everything();
+    return stage_.result();
+  }
+
+ private:
+  bool churn() {
+    return stage_.demand(Oracle::kLiveness, "stores and removes files",
+                         [this](Desk desk) { return store_and_remove(desk); });
+  }
+
+  Task<Result<void>> store_and_remove(Desk desk) {
+    const auto older = stage_.files();
+    for (const auto& [path, bytes] : older) {
+      if (random_.chance(1, 3)) continue;
+      CO_TRY_VOID(co_await desk.client.remove(path, false, true));
+      stage_.files().erase(path);
+    }
+    for (size_t i = 0; i < kFilesOfDiskRound; ++i) {
+      const std::string path = fmt::format("/file-{}", ++puts_);
+      std::string bytes(make_bytes(random_.between(1, 300), random_.next()).text());
+      nodes::MemorySource source(bytes);
+      CO_TRY_VOID(co_await desk.client.put(path, source, {}));
+      stage_.files()[path] = std::move(bytes);
+    }
+    co_return Result<void>();
+  }
+
+  static Task<Result<void>> upgrade(Desk desk) {
+    CO_TRY_VOID(co_await desk.admin.upgrade(false));
+    co_return Result<void>();
+  }
+
+  size_t flat_files() {
+    const std::vector<DirectoryEntry> entries = *host_.disk_image().list("shards");
+    return static_cast<size_t>(std::ranges::count(entries, false, &DirectoryEntry::is_directory));
+  }
+
+  void restart() {
+    random_.chance(1, 2) ? host_.power_off() : host_.crash();
+    host_.boot();
+  }
+
+  bool migrate() {
+    if (flat_files() != kFilesOfDiskRound)
+      stage_.violations().add(Oracle::kLargeDisks, "an older build would find {} of {} shards",
+                              flat_files(), kFilesOfDiskRound);
+    host_.disk_model().set_slow_factor(50);
+    if (!stage_.demand(Oracle::kLiveness, "upgrades the cluster", upgrade)) return false;
+    for (int cuts = 0; cuts < 3 && flat_files() > kDrilledBatchShards; ++cuts) {
+      const size_t left = random_.below(flat_files());
+      const Instant deadline = stage_.world().now() + 5s;
+      while (flat_files() > left && stage_.world().now() < deadline) stage_.world().run_for(2ms);
+      restart();
+      ++stage_.tally()["drill_migrations_cut"];
+    }
+    host_.disk_model().set_slow_factor(1);
+    return stage_.await_whole();
+  }
+
+  // One read for each waiting shard, and one for each batch, which is at least half full.
+  bool starts_cheaply() {
+    stage_.world().run_for(5s);
+    if (flat_files() >= kDrilledBatchShards)
+      stage_.violations().add(Oracle::kLargeDisks, "{} shards stay in one directory", flat_files());
+    const uint64_t before = host_.disk_model().reads();
+    restart();
+    if (!stage_.await_whole()) return false;
+    const uint64_t reads = host_.disk_model().reads() - before;
+    const size_t shards = stage_.files().size();
+    if (reads > kReadsOfEmptyStart + kDrilledBatchShards + shards / (kDrilledBatchShards / 2))
+      stage_.violations().add(Oracle::kLargeDisks, "a start made {} reads for {} shards", reads,
+                              shards);
+    return stage_.violations().empty();
+  }
+
+  bool survives_damaged_index() {
+    DiskImage& image = host_.disk_image();
+    for (const std::string& path : image.files())
+      if (path.ends_with(chunk::kBatchIndexFile) && random_.chance(1, 2))
+        image.rot(path, random_.below(image.durable_bytes(path)->size()), 1);
+    restart();
+    return stage_.await_whole();
+  }
+
+  Random random_;
+  DrillStage stage_;
+  Host& host_;
+  uint32_t puts_ = 0;
+};
+
+}  // namespace
+
+RunResult run_large_disk_drill(uint64_t seed, const RunOptions& options) {
+  return LargeDiskDrill(seed, options).run();
+}
+
+}  // namespace dogfs::sim

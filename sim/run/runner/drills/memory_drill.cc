@@ -1,0 +1,133 @@
+// The drill of memory (drill.h).
+#include <string>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/namespace/store/tables.h"
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/health/memory.h"
+#include "nodes/metadata/metadata_node.h"
+#include "sim/check/content.h"
+#include "sim/run/cluster/census_taker.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/drills/drill_stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint64_t kDrilledMemoryBytes = 192 * limits::kKiB;
+constexpr size_t kDrilledFileBytes = 4000;
+constexpr size_t kFilesBeyondMemory = kDrilledMemoryBytes / kDrilledFileBytes + 5;
+constexpr Duration kBetweenGrowth = 25ms;
+
+ClusterShape draw_memory_shape(Random& random, bool secure) {
+  ClusterShape shape = draw_drill_shape(random, secure);
+  shape.metadata = 3;
+  shape.inline_bytes = limits::kInlineBytesDefault;
+  return shape;
+}
+
+Cluster::Tuning one_small_server(uint64_t number) {
+  return {.metadata = [number](nodes::MetadataNodeOptions& options) {
+    options.memory_limit_bytes =
+        kDrilledMemoryBytes * (options.raft.node.value == number ? 1 : 100);
+  }};
+}
+
+class MemoryDrill {
+ public:
+  MemoryDrill(uint64_t seed, bool secure, const RunOptions& options)
+      : random_(Random(seed).fork("memory drill")),
+        stage_(seed, draw_memory_shape(random_, secure), false, options,
+               one_small_server(Random(seed).fork("small server").between(1, 3))),
+        census_(stage_.cluster(), stage_.watch(), stage_.violations()) {}
+
+  RunResult run() {
+    stage_.cluster().start();
+    stage_.world().run_for(3s);
+    if (stage_.await_whole() && step("stores tiny files", &MemoryDrill::store_tiny_files) &&
+        step("fills the memory", &MemoryDrill::fill) && stage_.read_everything())
+      step("frees the memory", &MemoryDrill::make_room);
+    return stage_.result();
+  }
+
+ private:
+  bool step(std::string_view what, Task<Result<void>> (MemoryDrill::*work)(Desk)) {
+    return stage_.demand(Oracle::kMemoryBudget, what,
+                         [work, this](Desk desk) { return (this->*work)(desk); });
+  }
+
+  Result<void> check_within_limit() {
+    const uint64_t bytes = census_.state().tables().row_bytes();
+    if (bytes <= kDrilledMemoryBytes) return {};
+    return fail(Code::kTooLarge, "the rows take {} of {} bytes", bytes, kDrilledMemoryBytes);
+  }
+
+  // They would not fit inline, and none may be refused.
+  Task<Result<void>> store_tiny_files(Desk desk) {
+    if (random_.chance(1, 3)) {
+      nodes::GroupsChange change;
+      change.action = nodes::GroupsChange::Action::kSplit;
+      change.into = 2;
+      CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+      co_await desk.env.sleep(2s);
+    }
+    CO_TRY_VOID(co_await desk.client.make_directory("/labelled", false, std::nullopt));
+    for (size_t i = 0; i < kFilesBeyondMemory; ++i) {
+      const std::string path = fmt::format("/tiny-{}", i);
+      std::string bytes(make_bytes(kDrilledFileBytes, random_.next()).text());
+      nodes::MemorySource source(bytes);
+      CO_TRY_VOID(co_await desk.client.put(path, source, {}));
+      stage_.files()[path] = std::move(bytes);
+      co_await desk.env.sleep(kBetweenGrowth);
+    }
+    co_return check_within_limit();
+  }
+
+  // Labels cannot leave the memory.
+  Task<Result<void>> add_labelled_file(Desk desk) {
+    co_await desk.env.sleep(kBetweenGrowth);
+    nodes::MemorySource nothing{std::string()};
+    nodes::PutOptions options;
+    options.attributes.labels = {
+        {metadata::LabelKind::kXattr, "user.note", std::string(kDrilledFileBytes, 'n')}};
+    CO_TRY_VOID(co_await desk.client.put(fmt::format("/labelled/{}", ++puts_), nothing, options));
+    co_return Result<void>();
+  }
+
+  // Until the refusal lasts, since inline files move out meanwhile.
+  Task<Result<void>> fill(Desk desk) {
+    for (int refusals = 0; refusals < 3 && puts_ < 2 * kFilesBeyondMemory;) {
+      const auto added = co_await add_labelled_file(desk);
+      if (!added && !added.error().is(Code::kNoSpace)) co_return added;
+      refusals = added ? 0 : refusals + 1;
+      if (!added) co_await desk.env.sleep(3s);
+    }
+    CO_TRY_VOID(check_within_limit());
+    CO_TRY(view, co_await desk.admin.view());
+    if (!nodes::memory_finding(view)) co_return fail(Code::kInvalid, "the status does not warn");
+    ++stage_.tally()["drill_memories_filled"];
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> make_room(Desk desk) {
+    CO_TRY_VOID(co_await desk.client.remove("/labelled", true, true));
+    co_await desk.env.sleep(5s);
+    CO_TRY_VOID(co_await desk.client.make_directory("/labelled", false, std::nullopt));
+    co_return co_await add_labelled_file(desk);
+  }
+
+  Random random_;
+  DrillStage stage_;
+  CensusTaker census_;  // joins the states of the groups
+  size_t puts_ = 0;
+};
+
+}  // namespace
+
+RunResult run_memory_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  return MemoryDrill(seed, secure, options).run();
+}
+
+}  // namespace dogfs::sim
