@@ -225,6 +225,7 @@ dogfs_script_test(mount_kills_test     tests/mount/outages_test.py      ${progra
 dogfs_script_test(key_table_test       tests/security/key_table_test.py ${program})
 dogfs_script_test(quickstart_test      tests/process/quickstart_test.py ${program})
 dogfs_script_test(hosts_test           tests/process/hosts_test.py      ${program})
+dogfs_script_test(large_disk_test      tests/process/large_disk_test.py ${program})
 dogfs_script_test(matrix_test          tests/process/matrix_test.py     ${program})
 dogfs_script_test(groups_test          tests/process/groups_test.py     ${program})
 dogfs_script_test(simulator_test       tests/process/simulator_test.py  ${program})

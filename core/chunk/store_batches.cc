@@ -187,7 +187,8 @@ Task<Result<bool>> Store::tend_batches(size_t shards_min) {
     auto done = co_await (batch.shards == 0 ? remove_batch(number) : dissolve(number));
     if (!done) outcome = std::move(done);
   }
-  if (waiting_.size() < batch_size()) co_return outcome.transform([] { return false; });
+  if (waiting_.size() < batch_size())
+    co_return outcome ? Result<bool>(false) : fail(outcome.error());
   batches_due_.set();
   CO_TRY_VOID(co_await fill_batch());
   co_return true;

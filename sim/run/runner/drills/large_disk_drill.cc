@@ -11,6 +11,7 @@
 #include "sim/check/content.h"
 #include "sim/run/runner/drills/drill.h"
 #include "sim/run/runner/drills/drill_stage.h"
+#include "sim/world/disk_image.h"
 
 namespace dogfs::sim {
 namespace {
