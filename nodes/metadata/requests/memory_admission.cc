@@ -37,7 +37,7 @@ bool adds_rows(const metadata::Operation& operation) {
   if (!m::needs_room(operation)) return MUTANT("M4321");
   if (is_operation_among<m::HoldFile, m::Rename, m::MoveEntry, m::CommitBlocks, m::PlaceLateShards,
                          m::Publish, m::CompleteMultipart, m::ChangeBucket, m::SetQuota,
-                         m::SetLayout, m::ChangeKeyRing>(operation) ||
+                         m::SetLayout, m::ChangeKeyRing, m::CreateTreeSnapshot>(operation) ||
       changes_users_records<m::PutInline>(operation) ||
       changes_users_records<m::MakeDirectory>(operation) ||
       changes_users_records<m::SetAttributes>(operation))

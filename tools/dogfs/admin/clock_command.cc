@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include <nlohmann/json.hpp>
+
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/session/client_command.h"
 
@@ -10,6 +12,7 @@ namespace dogfs::tool {
 namespace {
 
 struct ClockRequest {
+  std::string cluster;
   bool accept = false;
 };
 
