@@ -77,16 +77,33 @@ inline constexpr size_t kAppendLogsMax = 1024;             // in use at one chun
 inline constexpr size_t kAppendLogsKeptOpenMax = 64;       // of those that nobody uses
 inline constexpr size_t kAppendTasksMax = 1024;            // of sealing and converting, that wait
 inline constexpr size_t kPackedBytesMax = 1 * kMiB;        // longer files get blocks of their own
-inline constexpr uint32_t kPacksPerPolicy = 8;       // open at once, for writers to choose from
-inline constexpr uint64_t kPackLivePercentMin = 50;  // of a block of a pack; below, it is compacted
-inline constexpr size_t kReferrersPerAnswer = 256;   // files that have bytes of a block
-inline constexpr size_t kCompactionsMax = 64;        // blocks that wait at one chunk server
-inline constexpr size_t kMovesInFlightMax = 16;      // stretches of a block that is compacted
-inline constexpr size_t kMovedRangesMax = 64 * kKiB;  // stretches remembered, for other files
+inline constexpr uint32_t kPacksPerPolicy = 8;      // open at once, for writers to choose from
+inline constexpr size_t kReferrersPerAnswer = 256;  // files that have bytes of a block
 static_assert(kAppendRequestsMax * 48 <= kAppendHeadBytesMax, "they are handed over as one entry");
 static_assert(kAppendRecordBytesMax + kAppendHeadBytesMax < kAppendBatchBytesMax);
 static_assert(kPackedBytesMax <= kAppendRecordBytesMax, "a packed file is one record");
 static_assert(kPackedBytesMax <= kBlockBytesMin, "and fits any block");
+
+// The rewriter (core/namespace/rules/rewriting). It empties a block with fewer live bytes than:
+inline constexpr uint64_t kPackLivePercentMin = 75;
+inline constexpr uint64_t kScarceLivePercentMin = 90;    // while a server is short of space
+inline constexpr uint64_t kHeldLivePercentMin = 33;      // if a snapshot would keep the block
+inline constexpr uint64_t kTinyBlockBytes = 128 * kKiB;  // shorter blocks of packs are joined
+inline constexpr size_t kJoinedBlocksMin = 8;
+inline constexpr uint64_t kTinyExtentBytes = 4 * kMiB;  // shorter append blocks are joined
+inline constexpr size_t kJoinedExtentsMin = 4;
+inline constexpr size_t kMovedInlineBytesMin = 512;
+inline constexpr uint64_t kMovedBlockBytesMax = 32 * kMiB;  // a chunk server holds them in memory
+inline constexpr size_t kMovedRangesMax = 64 * kKiB;        // likewise
+inline constexpr size_t kMovesPerEntry = 64;
+inline constexpr size_t kInlineFilesPerAnswer = 32;
+inline constexpr size_t kSourcesPerRewrite = 256;
+inline constexpr size_t kRangesPerRewrite = 2048;
+inline constexpr size_t kRewritesMax = 64;        // tasks at one chunk server
+inline constexpr size_t kConversionsMax = 64;     // of trees, in one group
+inline constexpr size_t kConversionStepMax = 64;  // files, or blocks of a file, in one entry
+inline constexpr uint64_t kConversionRateMax = 1024 * kGiB;  // bytes a second
+static_assert(kTinyBlockBytes * kJoinedBlocksMin <= kBlockBytesMin);
 
 // Access keys whose last use a server remembers.
 inline constexpr size_t kKeyUsesMax = 20'000;

@@ -63,20 +63,6 @@ std::vector<FormerBlock> StateMachine::formers(BlockId after, size_t limit) cons
   return out;
 }
 
-std::vector<SparseBlock> StateMachine::sparse_blocks(BlockId after, size_t limit) const {
-  std::vector<SparseBlock> out;
-  if (tables_->settings().importing) return out;
-  const auto& all = tables_->sparse();
-  for (auto at = all.upper_bound(after); at != all.end() && out.size() < limit; ++at) {
-    SparseBlock& one = out.emplace_back();
-    one.block = *at;
-    for (const ShardRow& shard : tables_->block(*at)->shards) {
-      if (shard.durable) one.nodes.push_back(shard.node);
-    }
-  }
-  return out;
-}
-
 std::vector<AppendBlock> StateMachine::append_blocks(BlockId after, size_t limit) const {
   std::vector<AppendBlock> out;
   if (tables_->settings().importing) return out;

@@ -8,6 +8,8 @@
 #include "core/namespace/rules/objects/object_reads.h"
 #include "core/namespace/rules/objects/request_checks.h"
 #include "core/namespace/rules/posix/mounts.h"
+#include "core/namespace/rules/rewriting/conversions.h"
+#include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/tables.h"
@@ -60,6 +62,12 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
     }
     QueryResponse operator()(const SchedulesQuery&) {
       return list_schedules(*machine.tables_, asker);
+    }
+    QueryResponse operator()(const InlineBytesQuery& q) {
+      return read_inline_bytes(*machine.tables_, asker, q);
+    }
+    QueryResponse operator()(const ConversionsQuery& q) {
+      return list_conversions(*machine.tables_, asker, q);
     }
     QueryResponse operator()(const MapQuery& q) {
       return machine.cluster_map().changes_since(q.since);

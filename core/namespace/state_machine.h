@@ -127,8 +127,6 @@ class StateMachine {
   std::vector<FormerBlock> formers(BlockId after, size_t limit) const;
   // Blocks with append logs, open ones, those being sealed and those to be converted.
   std::vector<AppendBlock> append_blocks(BlockId after, size_t limit) const;
-  // Blocks of packs that should be compacted.
-  std::vector<SparseBlock> sparse_blocks(BlockId after, size_t limit) const;
   // True while RemoveStep has something to do.
   bool removal_pending() const;
   // True while MoveVersions has.

@@ -8,6 +8,7 @@
 
 #include "core/base/limits.h"
 #include "core/placement/cluster_map.h"
+#include "core/placement/policy.h"
 
 namespace dogfs::placement {
 
@@ -27,6 +28,12 @@ constexpr uint64_t kept_from(RoomUse use, uint64_t capacity_bytes, uint32_t disk
   const uint64_t reserve =
       std::min(capacity_bytes / 100 * kReservePercent, kReserveBytesMax * std::max(disks, 1u));
   return use == RoomUse::kRepair ? reserve / 2 : reserve;
+}
+
+// A block that takes less space afterwards may use the part of repair.
+inline RoomUse room_use_of_recoding(const Policy& from, const Policy& to) {
+  const bool shrinks = to.width() * from.data_shards() < from.width() * to.data_shards();
+  return shrinks ? RoomUse::kRepair : RoomUse::kNewData;
 }
 
 inline uint64_t free_for(const Node& node, RoomUse use) {

@@ -213,6 +213,17 @@ Result<metadata::QueryResponse> decode_answer(std::string_view bytes) {
   return Result<metadata::QueryResponse>(std::in_place, std::move(answer));
 }
 
+std::string encode_rewrite_task(const metadata::RewriteTask& task) {
+  return WireWriter::bytes_of(task);
+}
+
+Result<metadata::RewriteTask> decode_rewrite_task(std::string_view bytes) {
+  TRY(task, WireReader::read<metadata::RewriteTask>(bytes, "a task of the rewriter"));
+  if (task.recode || (task.target.length > 0 && task.target.length <= limits::kMovedBlockBytesMax))
+    return task;
+  return fail(Code::kInvalid, "bytes cannot be moved into blocks of {} bytes", task.target.length);
+}
+
 std::string encode_export(const ExportQuestion& question) { return WireWriter::bytes_of(question); }
 
 Result<ExportQuestion> decode_export(std::string_view bytes) {

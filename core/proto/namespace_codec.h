@@ -33,6 +33,9 @@ Result<metadata::Question> decode_query(std::string_view bytes);
 std::string encode_answer(const metadata::QueryResponse& answer);
 Result<metadata::QueryResponse> decode_answer(std::string_view bytes);
 
+std::string encode_rewrite_task(const metadata::RewriteTask& task);
+Result<metadata::RewriteTask> decode_rewrite_task(std::string_view bytes);
+
 inline constexpr size_t kPositionBytesMax = 1024;  // a key and a byte
 
 // A part of an export: the question and its answer.

@@ -116,7 +116,7 @@ std::vector<NodeId> nodes_of(const BlockRow& row) {
   std::vector<NodeId> nodes;
   for (const ShardRow& shard : row.shards)
     if (shard.node) nodes.push_back(shard.node);
-  if (row.append && row.append->next)
+  if (row.has_log() && row.append->next)
     nodes.insert(nodes.end(), row.append->next->nodes.begin(), row.append->next->nodes.end());
   return nodes;
 }

@@ -68,11 +68,8 @@ struct ChunkNode::Parts {
           trigger(env),
           service(env, disks, *logs, uploads, clients, trigger),
           part_service(env, rpc),
-          worker({.env = env,
-                  .rpc = rpc,
-                  .metadata = metadata,
-                  .logs = *logs,
-                  .cluster = disks.identity().cluster}),
+          copier({env, rpc, metadata, disks.identity().cluster}),
+          worker({env, rpc, metadata, *logs, copier}),
           appends({.env = env,
                    .rpc = rpc,
                    .metadata = metadata,
@@ -81,7 +78,6 @@ struct ChunkNode::Parts {
                    .node = disks.identity().node,
                    .idle = options.append_idle},
                   worker),
-          compactor({.env = env, .rpc = rpc, .metadata = metadata, .options = options.compaction}),
           rebuilder({.env = env,
                      .rpc = rpc,
                      .metadata = metadata,
@@ -90,11 +86,12 @@ struct ChunkNode::Parts {
                      .disks = disks,
                      .trigger = trigger,
                      .options = options.repair}),
+          rewriter({env, copier, rebuilder, clients, trigger, options.rewrites}),
           verdicts(env, disks, *logs, trigger),
           balancer(env, {disks, *logs, verdicts, rebuilder.pace()}),
           scrub(env, {disks, *logs, verdicts}, options.scrub),
           heartbeat(env,
-                    {metadata, rpc, disks, *logs, uploads, worker, compactor, rebuilder, verdicts,
+                    {metadata, rpc, disks, *logs, uploads, worker, rewriter, rebuilder, verdicts,
                      scrub, *starts, clients, trigger, trust},
                     std::move(registration)),
           returns(env, {disks, *logs, *starts, heartbeat, balancer, verdicts}),
@@ -128,10 +125,11 @@ struct ChunkNode::Parts {
     HeartbeatTrigger trigger;
     ShardService service;
     PartService part_service;
+    BlockCopier copier;
     AppendWorker worker;
     AppendService appends;
-    Compactor compactor;
     Rebuilder rebuilder;
+    Rewriter rewriter;
     ShardVerdicts verdicts;
     DiskBalancer balancer;
     Scrub scrub;
@@ -198,7 +196,7 @@ Task<> ChunkNode::serve(Nursery& children, std::optional<chunk::StoreIdentity> i
   co_await parts_->serving->balancer.recover();
   children.spawn(parts_->serving->logs->run());
   children.spawn(parts_->serving->worker.run());
-  children.spawn(parts_->serving->compactor.run());
+  children.spawn(parts_->serving->rewriter.run());
   children.spawn(parts_->serving->rebuilder.run());
   children.spawn(parts_->serving->appends.run());
   children.spawn(parts_->serving->uploads.run());

@@ -21,9 +21,9 @@
 #include "core/env/event.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
-#include "nodes/chunk/compactor.h"
 #include "nodes/chunk/heartbeat.h"
 #include "nodes/chunk/rebuilder.h"
+#include "nodes/chunk/rewriting/rewriter.h"
 #include "nodes/chunk/scrub.h"
 #include "nodes/server/trust_options.h"
 
@@ -53,7 +53,7 @@ struct ChunkNodeOptions {
   ScrubOptions scrub;
   size_t batch_shards_min = chunk::kBatchShardsMin;  // of a subdirectory
   Duration append_idle = 30s;                        // without a record an append block is sealed
-  CompactorOptions compaction;
+  RewriterOptions rewrites;
   RebuilderOptions repair;
   uint64_t* refused_for_overload = nullptr;  // if given, counts those refusals
   TrustOptions trust;

@@ -13,14 +13,15 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/namespace_codec.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/server.h"
 #include "nodes/chunk/appends/append_worker.h"
 #include "nodes/chunk/client_activity.h"
-#include "nodes/chunk/compactor.h"
 #include "nodes/chunk/directory_starts.h"
 #include "nodes/chunk/heartbeat_trigger.h"
 #include "nodes/chunk/rebuilder.h"
+#include "nodes/chunk/rewriting/rewriter.h"
 #include "nodes/chunk/scrub.h"
 #include "nodes/chunk/shard_uploads.h"
 #include "nodes/chunk/shard_verdicts.h"
@@ -227,7 +228,7 @@ Task<Result<void>> Heartbeat::beat() {
   request.set_map_version(map_.version().value);
   co_await describe_disks(parts_.disks, &parts_.scrub, request);
   tell_latencies(request);
-  proto::encode(parts_.compactor.compacted(), *request.mutable_compacted());
+  proto::encode(parts_.rewriter.moved(), *request.mutable_compacted());
   request.set_wall_seconds(proto::wall_seconds(env_.wall_now()));
   request.set_repair_bytes_per_second(parts_.rebuilder.pace().bytes_per_second());
   request.set_serves_clients(parts_.clients.recent());
@@ -324,6 +325,7 @@ Heartbeat::Told Heartbeat::tell_work(const std::function<bool(BlockId)>& wanted,
   for (const auto& [number, verdict] : told.verdicts)
     proto::encode(verdict, *request.add_verdicts());
   for (const BlockId block : told.unsalvageable) request.add_unsalvageable(block.value);
+  for (const uint64_t task : parts_.rewriter.unfinished()) request.add_rewrites(task);
   request.set_repair_trouble(parts_.rebuilder.trouble());
   name_latest_blocks(request);
   return told;
@@ -334,7 +336,8 @@ void Heartbeat::take_work(const Told& told, const proto::HeartbeatReply& reply) 
   take_orders(reply);
   for (const auto& task : reply.append_tasks())
     if (auto decoded = proto::decode(task)) parts_.worker.add(*decoded);
-  for (const uint64_t block : reply.sparse_blocks()) parts_.compactor.add(BlockId(block));
+  for (const std::string& task : reply.rewrite_tasks())
+    if (auto decoded = proto::decode_rewrite_task(task)) parts_.rewriter.add(*std::move(decoded));
   for (const auto& task : reply.repair_tasks())
     if (auto decoded = proto::decode(task)) parts_.rebuilder.add(std::move(*decoded));
   std::vector<uint64_t> recorded;

@@ -55,7 +55,7 @@ namespace dogfs::nodes {
 
 class AppendWorker;
 class ClientActivity;
-class Compactor;
+class Rewriter;
 class DirectoryStarts;
 class HeartbeatTrigger;
 class MetadataCalls;
@@ -98,7 +98,7 @@ class Heartbeat {
     chunk::AppendDisks& logs;
     ShardUploads& uploads;
     AppendWorker& worker;
-    Compactor& compactor;
+    Rewriter& rewriter;
     Rebuilder& rebuilder;
     ShardVerdicts& verdicts;
     const Scrub& scrub;

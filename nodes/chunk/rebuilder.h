@@ -79,6 +79,7 @@ class Rebuilder {
   void describe(Metrics& metrics) const;
   // The rate limit for all repairs and moves of this server.
   RepairPace& pace() { return pace_; }
+  Task<chunk::ShardOrigin> origin_of(metadata::LocatedBlock block);
 
  private:
   struct Work;
@@ -102,7 +103,6 @@ class Rebuilder {
   Task<Result<std::map<uint32_t, uint32_t>>> compute_again(Work& work,
                                                            metadata::LocatedBlock sources);
   Task<Result<void>> commit(Work& work);
-  Task<chunk::ShardOrigin> origin_of(metadata::LocatedBlock block);
 
   const Parts parts_;
   ServerHealth health_;

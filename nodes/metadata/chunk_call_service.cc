@@ -44,6 +44,7 @@ GroupShare share_of_group(GroupReplica& replica, const proto::HeartbeatRequest& 
   part.set_report_due(whole.report_due());
   part.set_repair_trouble(whole.repair_trouble());
   *part.mutable_latest_blocks() = whole.latest_blocks();
+  *part.mutable_rewrites() = whole.rewrites();
   for (const uint64_t block : whole.unsalvageable())
     if (group_owns(replica, block)) part.add_unsalvageable(block);
   for (const proto::DeletedShard& shard : whole.deleted())

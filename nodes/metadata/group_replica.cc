@@ -38,7 +38,8 @@ GroupReplica::GroupReplica(const Shared& shared, MetadataGroup& hosted, Metadata
       expiry(shared.env, shared.options.expiry, group),
       deletion(shared.env, shared.options.deletion, group),
       append_tasks(shared.env, group),
-      compaction(shared.env, shared.options.compaction, group),
+      rewrites(shared.env, shared.options.rewrites, group),
+      conversions(shared.env, group),
       orphans(shared.env, group),
       reports(shared.env, shared.options.report_every),
       adoption(shared.env, group, reports),
@@ -47,7 +48,7 @@ GroupReplica::GroupReplica(const Shared& shared, MetadataGroup& hosted, Metadata
       trash(shared.env, group, deletion),
       exports(shared.env, group),
       chunk_work(shared.env,
-                 {group, deletion, append_tasks, compaction, repair, orphans, adoption, rollback}),
+                 {group, deletion, append_tasks, rewrites, repair, orphans, adoption, rollback}),
       participant(shared.env, group, shared.directory, exports),
       coordinator(shared.env, group, shared.directory),
       read_server(shared.env, group, shared.directory, exports),
@@ -69,7 +70,8 @@ Task<> GroupReplica::drive(Nursery& children) {
   children.spawn(expiry.run());
   children.spawn(deletion.run());
   children.spawn(append_tasks.run());
-  children.spawn(compaction.run());
+  children.spawn(rewrites.run());
+  children.spawn(conversions.run());
   children.spawn(orphans.run());
   children.spawn(adoption.run());
   children.spawn(repair.run());

@@ -6,12 +6,13 @@
 #include "nodes/metadata/leader/adoption.h"
 #include "nodes/metadata/leader/append_tasks.h"
 #include "nodes/metadata/leader/chunk_work.h"
-#include "nodes/metadata/leader/compaction.h"
 #include "nodes/metadata/leader/deletion.h"
 #include "nodes/metadata/leader/exports.h"
 #include "nodes/metadata/leader/liveness.h"
 #include "nodes/metadata/leader/orphans.h"
 #include "nodes/metadata/leader/repair.h"
+#include "nodes/metadata/leader/rewriting/rewrites.h"
+#include "nodes/metadata/leader/rewriting/tree_conversions.h"
 #include "nodes/metadata/leader/rollback_guard.h"
 #include "nodes/metadata/leader/shard_reports.h"
 #include "nodes/metadata/leader/trash.h"
@@ -65,7 +66,8 @@ class GroupReplica {
   Expiry expiry;
   Deletion deletion;
   AppendTasks append_tasks;
-  Compaction compaction;
+  Rewrites rewrites;
+  TreeConversions conversions;
   Orphans orphans;
   ShardReports reports;
   Adoption adoption;

@@ -13,11 +13,11 @@
 
 #include "core/placement/policy.h"
 #include "nodes/metadata/leader/append_tasks.h"
-#include "nodes/metadata/leader/compaction.h"
 #include "nodes/metadata/leader/deletion.h"
 #include "nodes/metadata/leader/expiry.h"
 #include "nodes/metadata/leader/liveness.h"
 #include "nodes/metadata/leader/repair.h"
+#include "nodes/metadata/leader/rewriting/rewrite_options.h"
 #include "nodes/metadata/leader/trash.h"
 #include "nodes/metadata/membership/admission.h"
 #include "nodes/metadata/partition/group_options.h"
@@ -50,7 +50,7 @@ struct MetadataNodeOptions {
   std::optional<uint32_t> newest_version;
   ExpiryOptions expiry;
   DeletionOptions deletion;
-  CompactionOptions compaction;
+  RewriteOptions rewrites;
   RepairOptions repair;
   LivenessOptions liveness;
   GroupOptions groups;

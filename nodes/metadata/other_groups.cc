@@ -300,6 +300,7 @@ OtherGroups::Parts OtherGroups::take_parts(proto::HeartbeatRequest& request) con
     part.set_repair_trouble(request.repair_trouble());
     *part.mutable_unsalvageable() = request.unsalvageable();
     *part.mutable_latest_blocks() = request.latest_blocks();
+    *part.mutable_rewrites() = request.rewrites();
   }
   return parts;
 }

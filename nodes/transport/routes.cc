@@ -23,6 +23,11 @@ template <class Request>
 RouteKey key_of_request(const Request& request) {
   if constexpr (std::is_same_v<Request, metadata::MovePacked>) {
     return {.slot = slot_of(request.from)};
+  } else if constexpr (std::is_same_v<Request, metadata::ReserveBlock> ||
+                       std::is_same_v<Request, metadata::ConversionsQuery>) {
+    return {.slot = Slot(static_cast<uint16_t>(request.slot))};
+  } else if constexpr (std::is_same_v<Request, metadata::InlineBytesQuery>) {
+    return {.slot = request.ranges.empty() ? Slot() : slot_of(request.ranges.front().file.file)};
   } else if constexpr (std::is_same_v<Request, metadata::RenewClaims>) {
     return {.slot = request.claims.empty() ? Slot() : slot_of(request.claims.front().file)};
   } else if constexpr (std::is_same_v<Request, metadata::CreateTreeSnapshot>) {

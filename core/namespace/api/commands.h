@@ -31,6 +31,7 @@
 #include "core/namespace/api/operations/objects.h"
 #include "core/namespace/api/operations/repair.h"
 #include "core/namespace/api/operations/replies.h"
+#include "core/namespace/api/operations/rewriting.h"
 #include "core/namespace/api/schedules/schedules.h"
 #include "core/namespace/api/snapshots/tree_snapshots.h"
 

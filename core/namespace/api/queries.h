@@ -219,6 +219,9 @@ struct Counters {
   uint64_t held_bytes = 0;          // of sealed blocks that only tree snapshots keep
   uint64_t old_rows = 0;            // that tree snapshots keep, in all groups that hold them
   uint64_t old_row_bytes = 0;
+  uint64_t conversions = 0;        // of trees, to their storage policies
+  uint64_t converting_blocks = 0;  // that are marked for another storage policy
+  uint64_t converting_bytes = 0;
   bool operator==(const Counters&) const = default;
 };
 
@@ -271,6 +274,9 @@ struct ClusterStatus {
     fields(26, "strategy", settings.strategy);
     fields(60, "refuses_stand_ins", settings.refuses_stand_ins);
     fields(61, "stand_in_blocks", counters.stand_in_blocks);
+    fields(62, "conversions", counters.conversions);
+    fields(63, "converting_blocks", counters.converting_blocks);
+    fields(64, "converting_bytes", counters.converting_bytes);
     fields(65, "held_bytes", counters.held_bytes);
     fields(66, "old_rows", counters.old_rows);
     fields(67, "old_row_bytes", counters.old_row_bytes);
@@ -431,10 +437,11 @@ struct OpenSession {
 
 // Why nothing refers to a block any more; how long its shards are kept depends on it.
 enum class Waste : uint8_t {
-  kUnsaid = 0,   // it became garbage below kWasteVersion
-  kMoved = 1,    // bytes of it were moved elsewhere: an export from before looks for them here
-  kRemoved = 2,  // its files were removed, replaced or cut, or their writer fell silent
-  kUnread = 3,   // its writer gave it up: nobody was ever able to read it
+  kUnsaid = 0,    // it became garbage below kWasteVersion
+  kMoved = 1,     // bytes of it were moved elsewhere: an export from before looks for them here
+  kRemoved = 2,   // its files were removed, replaced or cut, or their writer fell silent
+  kUnread = 3,    // its writer gave it up: nobody was ever able to read it
+  kReserved = 4,  // the rewriter is writing it, and a MoveBytes may still take it
 };
 
 struct GarbageShard {
@@ -477,14 +484,6 @@ struct AppendBlock {
   bool damaged = false;              // a replica is
   std::vector<GarbageShard> shards;  // the replicas; of a sealed one the holders
   bool operator==(const AppendBlock&) const = default;
-};
-
-// A block of a pack, sealed and converted, of which files have little
-// (limits::kPackLivePercentMin).
-struct SparseBlock {
-  BlockId block;
-  std::vector<NodeId> nodes;  // that hold a shard of it, durably
-  bool operator==(const SparseBlock&) const = default;
 };
 
 // Where a shard is to be built anew.

@@ -25,11 +25,20 @@ void read_ahead_of_sweep(const Tables& view, uint32_t limit) {
   if (!all.wants.empty()) hinder(std::move(all));
 }
 
+void read_ahead_of_move(const Tables& view, const MoveBytes& move) {
+  Hindrance all;
+  for (const MovedRange& range : move.ranges)
+    if (auto missing = hindrance_of([&] { view.file(range.file); }))
+      std::ranges::move(missing->wants, std::back_inserter(all.wants));
+  if (!all.wants.empty()) hinder(std::move(all));
+}
+
 }  // namespace
 
 void read_ahead(const Tables& view, const Operation& operation) {
   if (const auto* step = std::get_if<RemoveStep>(&operation))
     return read_ahead_of_sweep(view, step->limit);
+  if (const auto* move = std::get_if<MoveBytes>(&operation)) return read_ahead_of_move(view, *move);
   const auto* join = std::get_if<Concatenate>(&operation);
   if (join == nullptr) return;
   const auto target = entry_at(view, join->path);

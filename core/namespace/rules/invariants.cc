@@ -251,7 +251,7 @@ Result<> check_append(BlockId id, const BlockRow& block) {
                             : Result<>();
   }
   const AppendRow& append = *block.append;
-  if (block.state == BlockState::kOpen || append.ordinal == 0 || !append.epoch) {
+  if (block.state == BlockState::kOpen || (append.ordinal == 0) != !append.epoch) {
     return broken("block {} in state {} is of appends", id, static_cast<int>(block.state));
   }
   if (append.claimed > 0 &&
@@ -267,10 +267,10 @@ Result<> check_append(BlockId id, const BlockRow& block) {
   if (block.has_log() && !block.policy.replicated()) {
     return broken("block {} has logs and is {}", id, block.policy.text());
   }
-  if (append.next && (block.state != BlockState::kSealed || !block.has_log())) {
+  if (append.next && (block.state != BlockState::kSealed || !block.awaits_conversion())) {
     return broken("block {} in state {} is being converted", id, static_cast<int>(block.state));
   }
-  if (!block.has_log() && append.former.empty()) {
+  if (!block.has_log() && !append.next && append.former.empty()) {
     return broken("block {} carries what it had for its logs", id);
   }
   return {};
@@ -519,12 +519,21 @@ Result<> check_append_sets(const Contents& all, const Tables& tables) {
 Result<> check_sparse(const Contents& all, const Tables& tables) {
   std::map<BlockId, uint64_t> live;
   for (const auto& [place, bytes] : all.packed) live[place.first] += bytes;
-  std::set<BlockId> sparse;
-  for (const auto& [id, block] : all.blocks) {
-    if (!block.compactable()) continue;
-    if (live[id] * 100 < block.length * limits::kPackLivePercentMin) sparse.insert(id);
+  const RewriteIndex& index = tables.rewrites();
+  size_t sparse = 0;
+  uint64_t dead = 0;
+  for (const auto& [id, bytes] : live) {
+    const BlockRow& block = all.blocks.at(id);
+    if (index.live_bytes(id) != bytes) return broken("live bytes of block {} miscounted", id);
+    dead += block.length - std::min(block.length, bytes);
+    if (!block.compactable() || bytes * 100 >= block.length * limits::kScarceLivePercentMin)
+      continue;
+    if (!index.contains(RewriteReason::kSparse, id.value))
+      return broken("sparse block {} is in no queue", id);
+    ++sparse;
   }
-  if (tables.sparse() != sparse) return broken("blocks of packs with little in use miscounted");
+  if (index.queue(RewriteReason::kSparse).size() != sparse || index.dead_bytes() != dead)
+    return broken("blocks with dead bytes miscounted");
   return {};
 }
 

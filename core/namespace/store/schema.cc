@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/limits.h"
+#include "core/namespace/store/conversion_coding.h"
 #include "core/namespace/store/encryption_rows.h"
 #include "core/namespace/store/groups/group_rows.h"
 #include "core/namespace/store/hidden_names.h"
@@ -238,7 +239,7 @@ std::string encode(const DirectoryRow& directory) {
   if (directory.quota.bytes) put_number(out, *directory.quota.bytes);
   if (directory.quota.entries) put_number(out, *directory.quota.entries);
   if (labelled) put_attributes(out, directory.attributes);
-  if (directory.encryption_key) put_text(out, *directory.encryption_key);
+  put_directory_tail(out, directory);
   return std::move(out).take();
 }
 
@@ -258,7 +259,7 @@ Result<DirectoryRow> decode(std::string_view bytes) {
   if (head & kQuotaEntriesBit) row.quota.entries = in.number();
   if (head & kAttributesBit) row.attributes = in.attributes_present();
   if (in.had_compact_labels()) in.refuse();
-  if (in.plain().remaining() > 0) row.encryption_key = in.text(0, kKeyNameBytesMax);
+  read_directory_tail(in, row);
   return in.finish(std::move(row), "directory");
 }
 
@@ -450,6 +451,17 @@ bool peek_pack(std::string_view bytes) {
   return (bytes[1] & kFileMoreBit) != 0 && (bytes[2] & kFilePackBit) != 0;
 }
 
+bool peek_only_inline(std::string_view bytes) {
+  return (bytes[1] & kFileContentBit) != 0 &&
+         ((bytes[1] & kFileMoreBit) == 0 || (bytes[2] & kFileHeadBit) == 0);
+}
+
+bool peek_appended(std::string_view bytes) {
+  return (bytes[1] & kFileMoreBit) != 0 && (bytes[2] & kFileAppendsBit) != 0;
+}
+
+bool peek_changed(std::string_view bytes) { return (bytes[1] & kFileChangesBit) != 0; }
+
 bool peek_packs(std::string_view bytes) { return (bytes[1] & kPacksBit) != 0; }
 
 std::string encode(const ReferrerRow& referrer) {
@@ -544,7 +556,7 @@ Result<OutboxRow> decode(std::string_view bytes) {
   row.since = LogIndex(in.number());
   row.home = InodeId(in.number());
   if (!in.plain().at_end()) {
-    row.waste = in.choice(Waste::kMoved, Waste::kUnread);
+    row.waste = in.choice(Waste::kMoved, Waste::kReserved);
     row.clock = in.number();
   }
   return in.finish(row, "outbox");

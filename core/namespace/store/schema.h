@@ -15,6 +15,7 @@
 #include "core/namespace/api/commands.h"
 #include "core/namespace/api/leases.h"
 #include "core/namespace/api/queries.h"
+#include "core/namespace/api/slots.h"
 #include "core/namespace/store/posix_rows.h"
 #include "core/placement/policy.h"
 
@@ -101,6 +102,14 @@ RequestId request_of(std::string_view tail);
 
 }  // namespace key
 
+// The tree is being converted (rules/rewriting/conversions.h).
+struct TreeConversion {
+  uint64_t serial = 0;
+  std::optional<uint64_t> bytes_per_second = {};
+  std::vector<SlotRange> done = {};  // ascending, and apart from each other
+  bool operator==(const TreeConversion&) const = default;
+};
+
 struct DirectoryRow {
   InodeId parent;  // 0 for the root and for a directory in removal
   std::optional<placement::Policy> policy;
@@ -112,6 +121,7 @@ struct DirectoryRow {
   std::optional<ContentMode> content_mode = std::nullopt;
   bool packs = false;  // the directory of packs (packs.h)
   std::optional<std::string> encryption_key = std::nullopt;
+  std::optional<TreeConversion> conversion = std::nullopt;
   Layout layout() const { return {policy, block_bytes, cell_bytes, content_mode, encryption_key}; }
   void set_layout(const Layout& layout) {
     policy = layout.policy;
@@ -215,11 +225,11 @@ struct ShardRow {
   bool operator==(const ShardRow&) const = default;
 };
 
-// Where the bytes of a log are being written to.
+// Where the bytes of a log, or of a block that is recoded, are being written to.
 struct NextRow {
   Generation generation;
   uint64_t attempt = 0;
-  std::vector<NodeId> nodes;  // target.width() of them; 0: unplaced
+  std::vector<NodeId> nodes;  // one for each shard; 0: unplaced
   bool operator==(const NextRow&) const = default;
 };
 
@@ -233,6 +243,7 @@ struct FormerRow {
 };
 
 // What a block of appends carries until it is converted and nothing of before is left.
+// Any other block carries it while it is recoded, with ordinal 0 and its old policy as the target.
 struct AppendRow {
   FileHandle file;  // that it was made for; of a sealed one others may have it
   uint32_t ordinal = 0;
@@ -246,6 +257,9 @@ struct AppendRow {
   uint64_t claimed = 0;           // of a pack: up to here bytes are, or were, files'
   std::optional<NextRow> next;    // only of a sealed log
   std::vector<FormerRow> former;  // by generation
+  bool is_log(Generation generation) const;
+  // Of a generation that is no log.
+  placement::Policy policy_of(Generation generation) const;
   bool operator==(const AppendRow&) const = default;
 };
 
@@ -273,11 +287,23 @@ struct BlockRow {
   // Not 0: the sealed block has no file, and waits until no tree snapshot needs it. The number
   // differs each time that the block loses its last file.
   uint64_t held_since = 0;
+  // The mark of a conversion. A weaker mark waits until the files from this id on have agreed.
+  std::optional<placement::Policy> converts_to = std::nullopt;
+  std::optional<InodeId> unchecked_from = std::nullopt;
 
   bool is_garbage() const { return state == BlockState::kGarbage || state == BlockState::kOrdered; }
   bool unsealed() const { return state == BlockState::kAppending || state == BlockState::kSealing; }
   // Its shards are append logs; of a sealed block a durable one holds all its bytes.
-  bool has_log() const { return append && generation == kLogGeneration; }
+  bool has_log() const { return append && append->is_log(generation); }
+  bool is_to_be_recoded() const {
+    return !has_log() && (converts_to || stands_in_for) && !unchecked_from;
+  }
+  bool awaits_conversion() const { return has_log() || (append && is_to_be_recoded()); }
+  // The storage policy that it will have without its mark, and with it.
+  placement::Policy unmarked_policy() const;
+  placement::Policy destined_policy() const;
+  // The weaker of those two, which a new file of the block can count on.
+  placement::Policy assured_policy() const;
   // Of a pack, and what its files have of it can be moved to another: sealed, converted, and
   // nothing of before is left.
   bool compactable() const { return pack && state == BlockState::kSealed && !append; }
@@ -287,6 +313,7 @@ struct BlockRow {
   uint64_t placed_bytes() const;
   // Likewise of the former generations.
   uint64_t former_bytes() const;
+  uint64_t former_shard_bytes(const FormerRow& former) const;
   bool operator==(const BlockRow&) const = default;
 };
 
@@ -411,6 +438,12 @@ bool peek_packs(std::string_view bytes);
 BlockState peek_block_state(std::string_view bytes);
 bool peek_append(std::string_view bytes);
 bool peek_pack_block(std::string_view bytes);
+// False: the block has no mark, and is no stand-in.
+bool peek_recoding(std::string_view bytes);
+// Of a file row: it has inline bytes and no extent; it was appended to; it was changed at all.
+bool peek_only_inline(std::string_view bytes);
+bool peek_appended(std::string_view bytes);
+bool peek_changed(std::string_view bytes);
 bool peek_held(std::string_view bytes);
 
 }  // namespace dogfs::metadata

@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/namespace/store/conversion_coding.h"
+#include "core/namespace/store/recoded_generation.h"
 #include "core/namespace/store/row_coding.h"
 #include "core/namespace/store/schema.h"
 
@@ -24,8 +26,6 @@ constexpr uint8_t kKnownBit = 8;
 constexpr uint8_t kDisownedBit = 16;
 constexpr uint8_t kMovedBit = 32;  // and there is no digest
 constexpr uint8_t kContentBits = 63;
-// Begins an optional field at the end of the row.
-constexpr uint8_t kStandInTail = 1;
 // Of a former generation.
 constexpr uint8_t kOrderedBit = 1;
 constexpr uint8_t kClockBit = 2;
@@ -84,7 +84,7 @@ void put_append(Encoder& out, const AppendRow& append) {
   put_number(out, append.claimed);
   out.u8(append.next ? 1 : 0);
   if (append.next) {
-    CHECK(append.next->nodes.size() == append.target.width());
+    CHECK(append.next->nodes.size() == append.policy_of(append.next->generation).width());
     put_number(out, append.next->generation.value);
     out.u64(append.next->attempt);
     for (const NodeId node : append.next->nodes) put_number(out, node.value);
@@ -135,7 +135,7 @@ AppendRow read_append(RowReader& in) {
     NextRow& next = append.next.emplace();
     next.generation = Generation(in.number());
     next.attempt = in.plain().u64();
-    for (uint32_t i = 0; i < append.target.width() && in.good(); ++i) {
+    for (uint32_t i = 0; i < append.policy_of(next.generation).width() && in.good(); ++i) {
       next.nodes.emplace_back(read_small(in));
     }
   }
@@ -165,12 +165,38 @@ uint64_t BlockRow::placed_bytes() const {
   return bytes_placed(shards, length, policy.data_shards());
 }
 
+bool AppendRow::is_log(Generation generation) const {
+  return ordinal > 0 && generation == kLogGeneration;
+}
+
+placement::Policy AppendRow::policy_of(Generation generation) const {
+  return recoded_policy(generation).value_or(target);
+}
+
+placement::Policy BlockRow::unmarked_policy() const {
+  return has_log() ? append->target : stands_in_for.value_or(policy);
+}
+
+placement::Policy BlockRow::destined_policy() const {
+  return converts_to && !unchecked_from ? *converts_to : unmarked_policy();
+}
+
+placement::Policy BlockRow::assured_policy() const {
+  const placement::Policy unmarked = unmarked_policy();
+  return converts_to && converts_to->is_weaker_than(unmarked) ? *converts_to : unmarked;
+}
+
+uint64_t BlockRow::former_shard_bytes(const FormerRow& former) const {
+  if (append->is_log(former.generation)) return length;
+  const uint64_t k = append->policy_of(former.generation).data_shards();
+  return (length + k - 1) / k;
+}
+
 uint64_t BlockRow::former_bytes() const {
   if (!append) return 0;
   uint64_t bytes = 0;
   for (const FormerRow& former : append->former) {
-    const bool log = former.generation == kLogGeneration;
-    bytes += bytes_placed(former.shards, length, log ? 1 : append->target.data_shards());
+    bytes += bytes_placed(former.shards, former_shard_bytes(former), 1);
   }
   return bytes;
 }
@@ -202,7 +228,7 @@ std::string encode(const BlockRow& block) {
   if (block.append) put_append(out, *block.append);
   if (block.digest) out.raw(block.digest->view());
   if (block.known_in) put_id(out, block.known_in);
-  if (block.stands_in_for) out.u8(kStandInTail).u16(block.stands_in_for->code());
+  put_block_tail(out, block);
   return std::move(out).take();
 }
 
@@ -243,10 +269,7 @@ Result<BlockRow> decode(std::string_view bytes) {
   if ((second & kKnownBit) != 0) row.known_in = in.id<InodeId>();
   if ((second & kKnownBit) != 0 && !row.known_in) in.refuse();
   row.disowned = content && (second & kDisownedBit) != 0;
-  if (in.good() && in.plain().remaining() > 0) {
-    if (in.plain().u8() != kStandInTail) in.refuse();
-    row.stands_in_for = in.policy();
-  }
+  read_block_tail(in, row);
   return in.finish(std::move(row), "block");
 }
 

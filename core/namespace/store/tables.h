@@ -27,6 +27,7 @@
 #include "core/namespace/store/groups/change_journal.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/row_guard.h"
+#include "core/namespace/store/rewrite_index.h"
 #include "core/namespace/store/row_listener.h"
 #include "core/namespace/store/schema.h"
 #include "core/namespace/store/snapshots/old_rows.h"
@@ -182,9 +183,12 @@ class Tables {
   // Blocks in use with append logs, open or not, and those with former generations.
   const std::set<BlockId>& appends() const { return appends_; }
   const std::set<BlockId>& formers() const { return formers_; }
-  // Blocks of packs that can be compacted, and of which files have less than
-  // limits::kPackLivePercentMin.
-  const std::set<BlockId>& sparse() const { return sparse_; }
+  // These four are of this group, also in a view. No guard hears of them.
+  const RewriteIndex& rewrites() const { return local().rewrites_; }
+  const Counters& own_counters() const { return local().counters_; }
+  bool has_snapshots() const { return local().snapshots_.any(); }
+  bool is_directory_of_packs(InodeId directory) const { return directory == local().packs_; }
+  void note_cut(BlockId block, FileHandle file) { rewrites_.note_cut(block, file); }
   // Files whose last block is not sealed, and the directory that has their name.
   const std::map<FileHandle, InodeId>& unsealed() const { return unsealed_; }
   // Likewise the unfinished versions whose names lie in this group.
@@ -388,11 +392,6 @@ class Tables {
  private:
   class Installation;
 
-  // A block of a pack.
-  struct PackBlock {
-    uint64_t live = 0;    // bytes of it that files have
-    uint64_t length = 0;  // of one that can be compacted; else 0
-  };
   struct Directory {
     InodeId parent;
     Use below;
@@ -448,8 +447,6 @@ class Tables {
   void account_session(const key::Parsed& parsed, std::string_view value, Act act);
   void account_outbox(const key::Parsed& parsed, int sign);
   void account_append(BlockId block, std::string_view value, int sign);
-  void account_pack_block(BlockId block, std::string_view value, int sign);
-  void account_referrer(BlockId block, std::string_view value, int sign);
   void account_group_row(const key::Parsed& parsed, std::string_view value, int sign);
   struct SpaceSums {
     SpaceCounts counts;        // without those that space() looks up
@@ -468,7 +465,6 @@ class Tables {
   void keep_old_row(const std::string& key, std::optional<std::string_view> before, bool goes);
   void account_for_snapshots(const key::Parsed& parsed, std::string_view value, int sign);
   void note_change(const std::string& key, Tag tag);
-  void note_sparse(BlockId block);
   void account_directory_name(const key::Parsed& parsed, std::string_view value, int sign);
   void account_lingering(const key::Parsed& parsed, std::string_view value, int sign);
   void note_name(InodeId directory, std::string_view name, const DentryRow& entry, int sign);
@@ -484,8 +480,7 @@ class Tables {
   std::map<ClientId, SessionRow> sessions_;
   std::set<BlockId> appends_;
   std::set<BlockId> formers_;
-  std::map<BlockId, PackBlock> pack_blocks_;
-  std::set<BlockId> sparse_;
+  RewriteIndex rewrites_;
   std::map<FileHandle, InodeId> unsealed_;
   std::map<FileHandle, InodeId> unfinished_;
   Retentions retentions_;

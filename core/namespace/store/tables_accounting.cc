@@ -11,6 +11,7 @@ namespace {
 // What one row adds to the counters.
 void count_row(Counters& counters, const key::Parsed& key, std::string_view value, int sign) {
   if (key.tag == Tag::kDirectory) {
+    if (must_decode<DirectoryRow>(value).conversion) count(counters.conversions, sign);
     return peek_packs(value) ? void() : count(counters.directories, sign);
   }
   if (key.tag == Tag::kSession && !key::request_of(key.tail)) {
@@ -39,6 +40,10 @@ void count_row(Counters& counters, const key::Parsed& key, std::string_view valu
   count(counters.blocks, sign);
   if (block.held_since != 0) count(counters.held_bytes, sign, block.length);
   count(counters.placed_bytes, sign, block.placed_bytes());
+  if (block.converts_to) {
+    count(counters.converting_blocks, sign);
+    count(counters.converting_bytes, sign, block.length);
+  }
   if (block.pack) count(counters.pack_bytes, sign, block.length);
   if (block.state == BlockState::kSealed) count(counters.block_bytes, sign, block.length);
   if (block.append) {
@@ -62,6 +67,7 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
     count_row(counters_, parsed, value, sign);
     count_space(space_.counts, parsed.tag, value, sign);
   }
+  if (own_ == nullptr) rewrites_.account(parsed, value, sign, journal_.now());
   switch (parsed.tag) {
     case Tag::kShared:
     case Tag::kLock:
@@ -77,9 +83,7 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
     case Tag::kOutbox: return account_outbox(parsed, sign);
     case Tag::kBlock:
       garbage_.account(BlockId(parsed.id), value, sign);
-      account_append(BlockId(parsed.id), value, sign);
-      return account_pack_block(BlockId(parsed.id), value, sign);
-    case Tag::kReferrer: return account_referrer(BlockId(parsed.id), value, sign);
+      return account_append(BlockId(parsed.id), value, sign);
     case Tag::kSession: return account_session(parsed, value, act);
     case Tag::kSlot:
       if (sign > 0) slots_[slot_of(InodeId(parsed.id))] = must_decode<SlotRow>(value);
@@ -101,6 +105,7 @@ void Tables::account_directory(InodeId directory, std::string_view value, int si
     sign > 0 ? void(detached_.insert(directory)) : void(detached_.erase(directory));
   if (row.packs && sign > 0) packs_ = directory;
   if (row.packs && sign < 0 && packs_ == directory) packs_ = InodeId(0);
+  rewrites_.account(directory, row, sign);
   account_objects(directory, row, sign);
   if (sign < 0) return;
   Directory& known = directories_[directory];
@@ -169,32 +174,6 @@ void Tables::account_append(BlockId block, std::string_view value, int sign) {
   };
   if (row.has_log()) note(appends_);
   if (!row.append->former.empty()) note(formers_);
-}
-
-void Tables::account_pack_block(BlockId block, std::string_view value, int sign) {
-  if (!peek_pack_block(value)) return;
-  const auto row = must_decode<BlockRow>(value);
-  pack_blocks_[block].length = sign > 0 && row.compactable() ? row.length : 0;
-  note_sparse(block);
-}
-
-void Tables::account_referrer(BlockId block, std::string_view value, int sign) {
-  const uint64_t bytes = must_decode<ReferrerRow>(value).bytes;
-  if (bytes == 0) return;
-  count(pack_blocks_[block].live, sign, bytes);
-  note_sparse(block);
-}
-
-// A copy may share what the original has, so that files can have more than all of it.
-void Tables::note_sparse(BlockId block) {
-  const auto known = pack_blocks_.find(block);
-  const auto [live, length] = known->second;
-  if (length > 0 && live * 100 < length * limits::kPackLivePercentMin) {
-    sparse_.insert(block);
-  } else {
-    sparse_.erase(block);
-  }
-  if (length == 0 && live == 0) pack_blocks_.erase(known);
 }
 
 void Tables::account_outbox(const key::Parsed& parsed, int sign) {

@@ -77,6 +77,7 @@ Result<> Tables::restore(std::string_view key, std::string_view value) {
 
 void Tables::finish_restore() {
   if (partitioned()) counters_ = scan_counters();  // rows came before that of the group
+  rewrites_.find_cuts(rows_);
   auto scan = scan_uses();
   for (const auto& [id, use] : scan.uses) {
     const auto known = directories_.find(id);

@@ -1,26 +1,22 @@
 #include "nodes/chunk/appends/append_worker.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "core/base/limits.h"
 #include "core/ec/stripe.h"
 #include "core/env/env.h"
-#include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
-#include "nodes/transport/block_writer.h"
+#include "nodes/chunk/rewriting/block_copier.h"
 #include "nodes/transport/lost_group.h"
 #include "nodes/transport/metadata_calls.h"
-#include "nodes/transport/open_commands.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kSealLimit = 20s;
-constexpr Duration kCommandLimit = 5s;
 constexpr Duration kReadLimit = 5s;
-constexpr Duration kShardLag = 3s;  // then a server is given up for the block
-constexpr size_t kConversionBatchBytes = 1 * limits::kMiB;
 
 }  // namespace
 
@@ -57,72 +53,16 @@ Task<Result<void>> AppendWorker::perform(metadata::AppendTask task) {
 }
 
 Task<Result<void>> AppendWorker::convert(metadata::AppendTask task) {
-  auto reply =
-      co_await execute_openly(parts_.metadata,
-                              metadata::BeginConversion{.block = task.block,
-                                                        .generation = task.generation,
-                                                        .attempt = parts_.env.random().next() | 1,
-                                                        .avoid = {}},
-                              kCommandLimit);
-  // It is gone, or another has converted it.
-  const bool settled =
-      !reply && (reply.error().is(Code::kNotFound) || reply.error().is(Code::kPrecondition));
-  if (settled) co_return Result<void>();
-  if (!reply) co_return fail(std::move(reply).error());
-  const auto* begun = std::get_if<metadata::ConversionBegun>(&*reply);
-  if (begun == nullptr) co_return fail(Code::kCorrupt, "an answer to another question");
-  Result<metadata::CommittedBlock> written = fail(Code::kUnavailable, "not written");
-  co_await nursery(parts_.env,
-                   [&](Nursery& children) { return write(children, task.file, *begun, written); });
-  if (!written) co_return fail(std::move(written).error());
-  CO_TRY_VOID(
-      co_await execute_openly(parts_.metadata,
-                              metadata::CommitConversion{.block = task.block,
-                                                         .generation = begun->next.generation,
-                                                         .shards = std::move(written->shards)},
-                              kCommandLimit));
-  co_return Result<void>();
-}
-
-Task<> AppendWorker::write(Nursery& children, metadata::FileHandle file,
-                           metadata::ConversionBegun begun,
-                           Result<metadata::CommittedBlock>& written) {
-  const placement::Policy& policy = begun.policy;
-  auto codec = ec::Codec::create(policy.data_shards(), policy.parity_shards());
-  if (!codec) {
-    written = fail(std::move(codec).error());
-    co_return;
-  }
-  const BlockFormat format{
-      .cluster = parts_.cluster,
-      .policy = policy,
-      .shape = {policy.data_shards(), policy.parity_shards(), begun.cell_bytes},
-      .codec = std::make_shared<const ec::Codec>(std::move(*codec)),
-      .file = file,
-      .room_use = placement::RoomUse::kFreeing};
-  const auto writer = std::make_shared<BlockWriter>(
-      ShardSender::Parts{parts_.env, parts_.rpc, health_, copied_bytes_}, kShardLag, format,
-      begun.next);
-  children.spawn(BlockWriter::run(writer));
-  const size_t stripe = format.shape.stripe_bytes();
-  const size_t batch = std::max<size_t>(1, kConversionBatchBytes / stripe) * stripe;
-  if (auto copied = co_await copy(begun.log, writer, batch); !copied)
-    written = fail(std::move(copied).error());
-  else
-    written = co_await writer->settle();
-  writer->stop();
-}
-
-Task<Result<void>> AppendWorker::copy(metadata::AppendLog log, std::shared_ptr<BlockWriter> writer,
-                                      size_t batch_bytes) {
-  for (uint64_t at = 0; at < log.length;) {
-    const size_t length = std::min<uint64_t>(batch_bytes, log.length - at);
-    CO_TRY(bytes, co_await read(log, at, length));
-    CO_TRY_VOID(co_await writer->write(std::move(bytes)));
-    at += length;
-  }
-  writer->end();
-  co_return Result<void>();
+  auto begun = co_await parts_.copier.place(
+      metadata::BeginConversion{task.block, task.generation, parts_.env.random().next() | 1, {}});
+  if (!begun && needs_no_rewrite(begun.error())) co_return Result<void>();
+  if (!begun) co_return fail(std::move(begun).error());
+  co_return co_await parts_.copier.convert(
+      {.to = *begun,
+       .read = std::bind_front(&AppendWorker::read, this, begun->log),
+       .file = task.file,
+       .room_use = placement::RoomUse::kFreeing,
+       .needs_all_shards = false});
 }
 
 // From the log that is here, or else from whichever holder answers.

@@ -5,7 +5,6 @@
 // the chunk node, which runs run(); one thread. One task at a time, at most kAppendTasksMax wait.
 
 #include <deque>
-#include <memory>
 
 #include "core/base/error.h"
 #include "core/chunk/append_disks.h"
@@ -13,15 +12,10 @@
 #include "core/env/task.h"
 #include "core/namespace/api/queries.h"
 #include "nodes/transport/append_sealer.h"
-#include "nodes/transport/server_health.h"
-
-namespace dogfs {
-class Nursery;
-}
 
 namespace dogfs::nodes {
 
-class BlockWriter;
+class BlockCopier;
 
 class AppendWorker {
  public:
@@ -30,7 +24,7 @@ class AppendWorker {
     rpc::Client& rpc;
     MetadataCalls& metadata;
     chunk::AppendDisks& logs;
-    ClusterId cluster;
+    BlockCopier& copier;
   };
   explicit AppendWorker(const Parts& parts);
 
@@ -41,16 +35,10 @@ class AppendWorker {
  private:
   Task<Result<void>> perform(metadata::AppendTask task);
   Task<Result<void>> convert(metadata::AppendTask task);
-  Task<> write(Nursery& children, metadata::FileHandle file, metadata::ConversionBegun begun,
-               Result<metadata::CommittedBlock>& written);
-  Task<Result<void>> copy(metadata::AppendLog log, std::shared_ptr<BlockWriter> writer,
-                          size_t batch_bytes);
   Task<Result<Buffer>> read(metadata::AppendLog log, uint64_t offset, size_t length);
 
   const Parts parts_;
   AppendSealer sealer_;
-  ServerHealth health_;
-  uint64_t copied_bytes_ = 0;
   std::deque<metadata::AppendTask> tasks_;
   Event changed_;
 };

@@ -30,7 +30,10 @@ Task<> Adoption::begin_term() {
 
 Task<> Adoption::turn(Term) {
   // Servers are only added during the wait, so the iterator stays valid.
-  for (const auto& server : candidates_) co_await adopt_from(server.first);
+  for (const auto& server : candidates_) {
+    if (!server.second.empty()) co_await rest();
+    co_await adopt_from(server.first);
+  }
   co_await adopt_conversions();
 }
 
@@ -66,8 +69,10 @@ void Adoption::reported(const proto::ShardReportRequest& page) {
 Task<> Adoption::adopt_from(NodeId node) {
   auto& waiting = candidates_[node];
   const metadata::Tables& tables = group_.state().tables();
+  const auto budget = group_.budget();
   metadata::AdoptShards due;
-  for (size_t left = std::min(waiting.size(), limits::kVerdictsPerEntry); left > 0; --left) {
+  for (size_t left = std::min(waiting.size(), limits::kVerdictsPerEntry); left > 0 && budget.left();
+       --left) {
     const metadata::FoundShard shard = waiting.front();
     waiting.pop_front();
     if (metadata::adopted(tables, shard))
@@ -87,7 +92,8 @@ Task<> Adoption::adopt_from(NodeId node) {
 // A proposal that fails is made again at the next turn.
 Task<> Adoption::adopt_conversions() {
   if (group_.state().settings().cluster_version < metadata::kAdoptedConversionsVersion) co_return;
-  for (auto& found : conversions_.due(group_.state().tables(), env_.now())) {
+  auto budget = group_.budget();
+  for (auto& found : conversions_.due(group_.state().tables(), env_.now(), budget)) {
     const BlockId block = found.shards.front().block;
     if (!co_await group_.propose(std::move(found))) co_return;
     env_.log().info("block {} was converted since its row was written: its shards are adopted",

@@ -5,12 +5,13 @@
 #include "core/namespace/rules/blocks/damage.h"
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/namespace_codec.h"
 #include "nodes/metadata/leader/adoption.h"
 #include "nodes/metadata/leader/append_tasks.h"
-#include "nodes/metadata/leader/compaction.h"
 #include "nodes/metadata/leader/deletion.h"
 #include "nodes/metadata/leader/orphans.h"
 #include "nodes/metadata/leader/repair.h"
+#include "nodes/metadata/leader/rewriting/rewrites.h"
 #include "nodes/metadata/leader/rollback_guard.h"
 #include "nodes/metadata/leader/shard_comparison.h"
 
@@ -69,7 +70,12 @@ Task<> ChunkWork::answer(proto::HeartbeatRequest request, proto::HeartbeatReply&
   if (request.deleted_size() > 0 && co_await record_deleted({node, proto::deleted_shards(request)}))
     *reply.mutable_confirmed() = request.deleted();
   parts_.repair.hold(!parts_.rollback.trusted());
-  if (work == Work::kHandedOut && parts_.rollback.trusted()) add_work(node, reply);
+  if (work == Work::kHandedOut && parts_.rollback.trusted()) {
+    add_work(node, reply);
+    for (const auto& task : parts_.rewrites.take(
+             node, {request.rewrites().data(), static_cast<size_t>(request.rewrites_size())}))
+      reply.add_rewrite_tasks(proto::encode_rewrite_task(task));
+  }
   if (request.verdicts_size() > 0)
     reply.set_verdicts_recorded(
         static_cast<uint32_t>(co_await record_verdicts(node, proto::shard_verdicts(request))));
@@ -77,15 +83,15 @@ Task<> ChunkWork::answer(proto::HeartbeatRequest request, proto::HeartbeatReply&
 
 bool ChunkWork::wants_heartbeats() const {
   return parts_.deletion.has_orders() || parts_.orphans.has_orders() ||
-         parts_.append_tasks.has_work() || parts_.compaction.has_work() ||
-         parts_.repair.has_work() || !parts_.rollback.vouches();
+         parts_.append_tasks.has_work() || parts_.rewrites.has_work() || parts_.repair.has_work() ||
+         !parts_.rollback.vouches();
 }
 
 bool ChunkWork::awaits(NodeId node) const {
   // Mutant M421: no chunk server is called for the deletion of orphans alone.
   return parts_.deletion.has_orders_for(node) ||
          (!parts_.orphans.orders_for(node, 1).empty() && !MUTANT("M421")) ||
-         parts_.append_tasks.has_work_for(node) || parts_.compaction.has_work_for(node) ||
+         parts_.append_tasks.has_work_for(node) || parts_.rewrites.has_work_for(node) ||
          parts_.repair.has_work_for(node) || parts_.rollback.awaits(node);
 }
 
@@ -132,7 +138,6 @@ void ChunkWork::add_work(NodeId node, proto::HeartbeatReply& reply) {
   add_orders(node, reply);
   for (const auto& task : parts_.append_tasks.take(node))
     proto::encode(task, *reply.add_append_tasks());
-  for (const BlockId block : parts_.compaction.take(node)) reply.add_sparse_blocks(block.value);
   for (const auto& task : parts_.repair.take(node)) proto::encode(task, *reply.add_repair_tasks());
 }
 

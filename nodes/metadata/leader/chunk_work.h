@@ -22,7 +22,7 @@ namespace dogfs::nodes {
 
 class Adoption;
 class AppendTasks;
-class Compaction;
+class Rewrites;
 class Deletion;
 class Repair;
 class RollbackGuard;
@@ -34,7 +34,7 @@ class ChunkWork {
     MetadataGroup& group;
     Deletion& deletion;
     AppendTasks& append_tasks;
-    Compaction& compaction;
+    Rewrites& rewrites;
     Repair& repair;
     Orphans& orphans;
     Adoption& adoption;

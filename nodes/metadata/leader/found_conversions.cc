@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/namespace/store/recoded_generation.h"
+
 namespace dogfs::nodes {
 namespace {
 
@@ -38,20 +40,26 @@ void FoundConversions::forget(NodeId node) {
 }
 
 std::vector<metadata::AdoptConversion> FoundConversions::due(const metadata::Tables& tables,
-                                                             Instant now) {
-  std::erase_if(found_, [&](const auto& each) {
-    const auto& shards = each.second.shards;
-    return shards.empty() || !metadata::is_converted_since(tables, shards.front());
-  });
+                                                             Instant now,
+                                                             metadata::RowBudget& budget) {
   std::vector<metadata::AdoptConversion> out;
-  for (const auto& [name, found] : found_) {
+  auto at = next_ ? found_.lower_bound(*next_) : found_.begin();
+  for (; at != found_.end() && budget.left(); budget.spend()) {
+    const auto& [name, found] = *at;
+    if (found.shards.empty() || !metadata::is_converted_since(tables, found.shards.front())) {
+      at = found_.erase(at);
+      continue;
+    }
+    ++at;
     if (now - found.since < kOtherReportsWithin) continue;
     metadata::AdoptConversion one{.length = name.length,
                                   .shards = one_of_each(tables, found.shards)};
-    const uint32_t safe = tables.block(name.block)->append->target.min_shards();
-    if (one.shards.size() < safe && now - found.since < kLateServersWithin) continue;
+    const placement::Policy policy = metadata::recoded_policy(name.generation)
+                                         .value_or(tables.block(name.block)->unmarked_policy());
+    if (one.shards.size() < policy.min_shards() && now - found.since < kLateServersWithin) continue;
     if (metadata::is_complete(tables, one)) out.push_back(std::move(one));
   }
+  next_ = at != found_.end() ? std::optional(at->first) : std::nullopt;
   return out;
 }
 

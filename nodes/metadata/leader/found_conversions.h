@@ -3,9 +3,11 @@
 // gathered until a generation is complete. Owned by Adoption; one thread.
 
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "core/namespace/rules/blocks/adoption.h"
+#include "core/namespace/store/row_budget.h"
 
 namespace dogfs::nodes {
 
@@ -15,7 +17,8 @@ class FoundConversions {
   // Drops this server's shards, because its next report lists them anew.
   void forget(NodeId node);
   // The complete generations, the newest of each block first. Drops shards that no row needs now.
-  std::vector<metadata::AdoptConversion> due(const metadata::Tables& tables, Instant now);
+  std::vector<metadata::AdoptConversion> due(const metadata::Tables& tables, Instant now,
+                                             metadata::RowBudget& budget);
 
  private:
   struct Found {
@@ -30,6 +33,7 @@ class FoundConversions {
   };
 
   std::map<Name, Found, std::greater<>> found_;
+  std::optional<Name> next_;  // where the last budget ran out
 };
 
 }  // namespace dogfs::nodes

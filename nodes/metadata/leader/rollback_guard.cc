@@ -168,6 +168,7 @@ Result<void> RollbackGuard::check(const metadata::Operation& operation) const {
                 kWaysOut);
   const bool gives_out = std::holds_alternative<metadata::AllocateBlocks>(operation) ||
                          std::holds_alternative<metadata::OpenAppend>(operation) ||
+                         std::holds_alternative<metadata::ReserveBlock>(operation) ||
                          std::holds_alternative<metadata::BeginConversion>(operation);
   if (!gives_out || trusted()) return {};
   return fail(Code::kUnavailable,

@@ -105,9 +105,7 @@ void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   };
   options.deletion.grace = shape_.deletion_grace;
   options.deletion.step_entries = shape_.removal_step;
-  options.compaction = {.sparse_for = shape_.compact_after,
-                        .again_after = 3 * shape_.compact_after,
-                        .look_every = std::min<Duration>(5s, shape_.compact_after / 4)};
+  options.rewrites.sparse_for = shape_.compact_after;
   options.repair.rebuild_after = shape_.rebuild_after;
   options.repair.survey_every = 5s;
   options.report_every = 20s;
@@ -174,7 +172,7 @@ void Cluster::add_chunk(uint32_t number, const Tuning& tuning) {
   options.append_idle = shape_.append_idle;
   if (shape_.buggify) options.batch_shards_min = world_.random("batches", number).between(4, 32);
   options.refused_for_overload = &refused_for_overload_;
-  options.compaction.bytes_per_second = shape_.compaction_bytes_per_second;
+  options.rewrites.bytes_per_second = shape_.compaction_bytes_per_second;
   options.directories.clear();
   for (const auto& directory : data_directories())
     options.directories.push_back({.path = directory});

@@ -47,8 +47,9 @@ std::vector<SchemaField> schema_fields(std::string_view name) {
     }
   }
   if (name == "namespace")  // one schema in several files
-    for (const char* part : {"namespace_operations", "namespace_replies", "namespace_queries",
-                             "namespace_snapshots", "protection", "namespace_schedules"})
+    for (const char* part :
+         {"namespace_operations", "namespace_rewriting", "namespace_replies", "namespace_queries",
+          "namespace_snapshots", "protection", "namespace_schedules"})
       std::ranges::move(schema_fields(part), std::back_inserter(out));
   return out;
 }

@@ -117,6 +117,7 @@ struct FixAppend {
 // a new generation, and the abandoned generation is deleted later. kNotFound: the block is gone.
 // kPrecondition: the block is no sealed log of that generation, perhaps because another server
 // converted it. kUnavailable: too few servers, or too many abandoned generations await deletion.
+// A marked block or a stand-in is recoded by the same two operations, without a log.
 // Answer: ConversionBegun.
 struct BeginConversion {
   BlockId block;

@@ -304,6 +304,7 @@ struct PutPacked {
   bool operator==(const PutPacked&) const = default;
 };
 
+// Only chunk servers of earlier releases send this; MoveBytes has replaced it.
 // Moves bytes of a file from a pack's sealed block to another pack, to which they were already
 // copied. Every extent of exactly that range then refers to the new block. The file's content and
 // version stay the same. The old block becomes garbage once no file uses it. A repetition is

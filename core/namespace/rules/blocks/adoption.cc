@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <set>
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/appends.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -19,6 +22,18 @@ Response seal_at(Tables& tables, const EntryContext& entry, BlockId id, uint64_t
   FixAppend fix{.file = file, .block = id, .epoch = begun->epoch, .length = length, .holders = {}};
   for (const PlacedShard& replica : begun->block.shards) fix.holders.push_back(replica.index);
   return apply(tables, entry, fix);
+}
+
+// This cluster's own recodings have other generations, so it has ordered none of these deleted.
+bool is_recoded_since(const Tables& tables, const BlockRow& row, const FoundShard& shard) {
+  const auto policy = recoded_policy(shard.generation);
+  const ClusterSettings& settings = tables.settings().settings;
+  if (!policy || shard.index >= policy->width() || shard.generation <= row.generation ||
+      settings.cluster_version < kAgingVersion ||
+      recoded_in(shard.generation) >= settings.incarnation || row.state == BlockState::kOpen)
+    return false;
+  return !row.append ||
+         std::ranges::count(row.append->former, shard.generation, &FormerRow::generation) == 0;
 }
 
 }  // namespace
@@ -72,7 +87,9 @@ Response apply(Tables& tables, const EntryContext&, const AdoptShards& operation
 bool is_converted_since(const Tables& tables, const FoundShard& shard) {
   if (incarnation_of(shard.block) >= tables.settings().settings.incarnation) return false;
   const auto row = tables.block(shard.block);
-  if (!row || row->is_garbage() || !row->has_log()) return false;
+  if (!row || row->is_garbage()) return false;
+  if (recoded_in(shard.generation)) return is_recoded_since(tables, *row, shard);
+  if (!row->has_log()) return false;
   const AppendRow& append = *row->append;
   if (shard.generation <= kLogGeneration || shard.index >= append.target.width()) return false;
   // This cluster's own attempts to convert the block count from the same generation.
@@ -93,12 +110,14 @@ bool is_complete(const Tables& tables, const AdoptConversion& found) {
     if (!is_converted_since(tables, shard) || !server_is_there(tables, shard.node)) return false;
     if (!indices.insert(shard.index).second || !servers.insert(shard.node).second) return false;
   }
-  const BlockRow row = *tables.block(first.block);
-  const AppendRow& append = *row.append;
+  BlockRow row = *tables.block(first.block);
+  const AppendRow& append = generations_of(row);
+  if (recoded_in(first.generation) && append.former.size() >= limits::kFormerGenerationsMax)
+    return false;
   const bool fits = row.unsealed()
                         ? append.claimed <= found.length && found.length <= append.capacity
                         : found.length == row.length;
-  return fits && found.shards.size() >= append.target.data_shards();
+  return fits && found.shards.size() >= append.policy_of(first.generation).data_shards();
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const AdoptConversion& operation) {
@@ -106,23 +125,28 @@ Response apply(Tables& tables, const EntryContext& entry, const AdoptConversion&
   CommitConversion commit{.block = operation.shards.front().block,
                           .generation = operation.shards.front().generation,
                           .shards = {}};
-  if (!seal_at(tables, entry, commit.block, operation.length)) return Done{};
+  if (tables.block(commit.block)->has_log() &&
+      !seal_at(tables, entry, commit.block, operation.length))
+    return Done{};
   auto row = tables.block(commit.block);
   if (!row || row->state != BlockState::kSealed) return Done{};  // no file has bytes in it
-  AppendRow& append = *row->append;
+  AppendRow& append = generations_of(*row);
+  const placement::Policy policy = append.policy_of(commit.generation);
+  // The imported files demand the storage policy of then.
+  if (!row->converts_to && policy.is_weaker_than(row->unmarked_policy()))
+    row->converts_to = row->unmarked_policy();
   give_up_next(tables, append);
   std::erase_if(append.former,
                 [&](const FormerRow& former) { return former.generation == commit.generation; });
-  append.next = NextRow{.generation = commit.generation,
-                        .attempt = 1,
-                        .nodes = std::vector<NodeId>(append.target.width())};
+  append.next = NextRow{
+      .generation = commit.generation, .attempt = 1, .nodes = std::vector<NodeId>(policy.width())};
   for (const FoundShard& shard : operation.shards) {
     append.next->nodes[shard.index] = shard.node;
     row->placement_version = std::max(row->placement_version, shard.placement);
     commit.shards.push_back({.index = shard.index, .checksum = shard.checksum});
   }
   tables.put(commit.block, *row);
-  return commit_conversion(tables, commit, append.target.data_shards());
+  return commit_conversion(tables, commit, policy.data_shards());
 }
 
 }  // namespace dogfs::metadata

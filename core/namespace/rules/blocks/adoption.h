@@ -23,8 +23,8 @@ bool is_ahead_of_row(const Tables& tables, const FoundShard& shard);
 // missing.
 std::optional<BlockRow> adopted(const Tables& tables, const FoundShard& shard);
 
-// Whether the shard's row still names append logs, and no deletion order can be under way for the
-// shard.
+// Whether the shard's block was converted or recoded after its row was written, and no deletion
+// order can be under way for the shard.
 bool is_converted_since(const Tables& tables, const FoundShard& shard);
 // Whether the shards are enough for their block, each on a server of its own.
 bool is_complete(const Tables& tables, const AdoptConversion& found);

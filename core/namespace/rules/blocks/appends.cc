@@ -18,6 +18,7 @@
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/rewriting/recoding.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -371,7 +372,7 @@ void leave_file(Tables& tables, const EntryContext& entry, FileHandle file, File
 ConversionBegun begun(const Tables& tables, BlockId id, const BlockRow& block) {
   const AppendRow& append = *block.append;
   ConversionBegun out{.log = append_log(id, block).value_or(AppendLog()),
-                      .policy = append.target,
+                      .policy = append.policy_of(append.next->generation),
                       .cell_bytes = cell_bytes_of(tables, append.target_cell_bytes),
                       .next = {.block = id,
                                .generation = append.next->generation,
@@ -391,8 +392,9 @@ Result<BlockRow> convertible(const Tables& tables, const BeginConversion& operat
     return fail(Code::kNotFound, "block {} was removed", operation.block);
   }
   if (operation.attempt == 0) return fail(Code::kInvalid, "the request lacks its attempt number");
-  const bool log = block->state == BlockState::kSealed && block->has_log();
-  if (log && block->generation == operation.generation) return *std::move(block);
+  const bool due =
+      block->state == BlockState::kSealed && (block->has_log() || block->is_to_be_recoded());
+  if (due && block->generation == operation.generation) return *std::move(block);
   return fail(Code::kPrecondition,
               "block {} is at generation {}; only a sealed append log can be converted, and this "
               "was to be one of generation {}",
@@ -455,7 +457,7 @@ Result<std::vector<ShardRow>> committed(const AppendRow& append, const CommitCon
   }
   if (durable >= needed) return shards;
   return fail(Code::kPrecondition, "only {1} shards of block {0} are stored safely; {2} needs {3}",
-              operation.block, durable, append.target.text(), needed);
+              operation.block, durable, append.policy_of(operation.generation).text(), needed);
 }
 
 }  // namespace
@@ -584,7 +586,7 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
 Response apply(Tables& tables, const EntryContext&, const BeginConversion& operation) {
   TRY_VOID(check_avoided(operation.avoid));
   TRY(block, convertible(tables, operation));
-  AppendRow& append = *block.append;
+  AppendRow& append = generations_of(block);
   if (append.next && append.next->attempt == operation.attempt) {
     return begun(tables, operation.block, block);
   }
@@ -592,6 +594,11 @@ Response apply(Tables& tables, const EntryContext&, const BeginConversion& opera
     return fail(Code::kUnavailable,
                 "{} abandoned copies of block {} still have to be deleted; try again later",
                 append.former.size(), operation.block);
+  }
+  if (!block.has_log()) {
+    TRY_VOID(begin_recoding(tables, operation, block));
+    tables.put(operation.block, block);
+    return begun(tables, operation.block, block);
   }
   const Generation generation =
       append.next ? append.next->generation.next() : block.generation.next();
@@ -622,13 +629,21 @@ Response commit_conversion(Tables& tables, const CommitConversion& operation,
                 operation.block, block->generation, operation.generation);
   }
   AppendRow& append = *block->append;
-  TRY(shards, committed(append, operation, needed.value_or(append.target.min_shards())));
+  const placement::Policy policy = append.policy_of(operation.generation);
+  TRY(shards, committed(append, operation, needed.value_or(policy.min_shards())));
+  if (!block->has_log() && !needed)
+    TRY_VOID(check_present(tables, shards, shards_to_replace(tables, *block, policy)));
+  block->stands_in_for.reset();
+  if (block->converts_to == policy) {
+    block->converts_to.reset();
+    block->unchecked_from.reset();
+  }
   append.former.insert(append.former.begin(), FormerRow{.generation = block->generation,
                                                         .ordered = false,
                                                         .shards = std::move(block->shards),
                                                         .clock = garbage_clock(tables)});
   append.next.reset();
-  block->policy = append.target;
+  block->policy = policy;
   block->cell_bytes = append.target_cell_bytes;
   block->generation = operation.generation;
   block->placement_version = block->placement_version.next();

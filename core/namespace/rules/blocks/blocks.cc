@@ -7,7 +7,8 @@ namespace {
 
 // The shards of the logs' generation, unless chunk servers may be deleting them.
 const std::vector<ShardRow>* logs_of(const BlockRow& block) {
-  if (!block.append || block.state == BlockState::kOrdered) return nullptr;
+  if (!block.append || block.append->ordinal == 0 || block.state == BlockState::kOrdered)
+    return nullptr;
   if (block.has_log()) return &block.shards;
   const auto& all = block.append->former;
   const auto logs = std::ranges::find(all, kLogGeneration, &FormerRow::generation);

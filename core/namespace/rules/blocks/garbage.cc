@@ -13,6 +13,7 @@
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -189,7 +190,7 @@ void forget_formers(BlockRow& block) {
   if (!block.append) return;
   auto& all = block.append->former;
   std::erase_if(all, [](const FormerRow& former) { return all_forgotten(former.shards); });
-  if (all.empty() && !block.has_log()) block.append.reset();
+  if (all.empty() && !block.has_log() && !block.append->next) block.append.reset();
 }
 
 // The shards of the generation that `node` may be believed to have no more.
@@ -260,6 +261,7 @@ void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow blo
   block.state = BlockState::kGarbage;
   if (!MUTANT("M105")) forget_block(tables, block);
   if (block.append) give_up_next(tables, *block.append);
+  forget_formers(block);
   tables.put(id, block);
   tables.put(slot_of(id), OutboxKind::kGarbage, id.value,
              outbox_row(tables, entry, waste_of(block, waste)));
@@ -280,7 +282,11 @@ void give_up_next(const Tables& tables, AppendRow& append) {
                    .shards = {},
                    .clock = garbage_clock(tables)};
   for (const NodeId node : append.next->nodes) former.shards.push_back({.node = node});
-  if (!all_forgotten(former.shards)) append.former.push_back(std::move(former));
+  // The cluster before an import may have finished its recoding. Then these shards are all that is
+  // left.
+  const Incarnation begun_in = recoded_in(former.generation);
+  const bool awaits_adoption = begun_in && begun_in < tables.settings().settings.incarnation;
+  if (!all_forgotten(former.shards) && !awaits_adoption) append.former.push_back(std::move(former));
   append.next.reset();
 }
 

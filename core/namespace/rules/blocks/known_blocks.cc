@@ -26,7 +26,8 @@ bool is_whole(const Tables& tables, const BlockRow& block) {
 // Whether a file that would store such a block can have that one instead.
 bool serves(const Tables& tables, const BlockRow& block, const placement::Policy& policy,
             uint32_t cell_bytes) {
-  return block.policy == policy && block.cell_bytes == cell_bytes && is_whole(tables, block);
+  return block.policy == policy && !block.converts_to && block.cell_bytes == cell_bytes &&
+         is_whole(tables, block);
 }
 
 Result<> check_asked(const Tables& tables, const FileRow& row, const UseBlocks& operation) {

@@ -4,7 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
@@ -26,13 +26,16 @@ Result<BlockRow> claimable(const Tables& tables, const Claim& operation,
   auto block = tables.block(operation.block);
   const bool open = block && !block->is_garbage() && block->pack && block->append &&
                     block->append->file == operation.pack && block->append->begun;
-  if (!open) {
+  // The append block of a file that was cut is counted like a pack's block, too.
+  const bool of_pack = tables.settings().settings.cluster_version < kAgingVersion ||
+                       tables.is_directory_of_packs(operation.pack.home);
+  if (!open || !of_pack) {
     return fail(Code::kUnavailable, "block {} is closed for small files of pack {}",
                 operation.block, operation.pack.file);
   }
-  if (block->append->target != policy) {
+  if (block->assured_policy() != policy) {
     return fail(Code::kUnavailable, "block {} holds files with policy {}, not {}", operation.block,
-                block->append->target.text(), policy.text());
+                block->assured_policy().text(), policy.text());
   }
   const uint64_t end = block->unsealed() ? block->append->capacity : block->length;
   if (operation.length <= end && operation.block_offset <= end - operation.length) {
@@ -59,17 +62,7 @@ void claim(Tables& tables, const Claim& operation, BlockRow block, FileHandle fi
   note_packed(tables, file, row, operation.block);
 }
 
-// From here on whoever is the last to leave the block, it is kept for exports of before.
-void note_moved(Tables& tables, BlockId id) {
-  BlockRow block = *tables.block(id);
-  if (block.moved || !garbage_clock(tables)) return;
-  forget_block(tables, block);
-  block.moved = true;
-  tables.put(id, block);
-}
-
 bool is_stretch(const Extent& extent, const MovePacked& operation) {
-  if (MUTANT("M104")) return extent.block == operation.from;
   return extent.block == operation.from && extent.block_offset == operation.from_offset &&
          extent.length == operation.length;
 }
@@ -148,6 +141,14 @@ Result<> check_packed(const Tables& tables, const PackedPayload& bytes,
 
 void claim_packed(Tables& tables, const PackedPayload& bytes) {
   note_claimed(tables, bytes, *tables.block(bytes.block));
+}
+
+void note_moved(Tables& tables, BlockId id) {
+  BlockRow block = *tables.block(id);
+  if (block.moved || !garbage_clock(tables)) return;
+  forget_block(tables, block);
+  block.moved = true;
+  tables.put(id, block);
 }
 
 bool keeps_packed_bytes(const Tables& tables, const FileRow& row) {

@@ -3,9 +3,8 @@
 // that the bytes of small files are appended to, one record each, and that never has more than one
 // extent: its open append block. A file refers to its bytes by an extent of that block (PutPacked),
 // from the moment that they are acknowledged; when the block is sealed it leaves the pack, and is
-// of the files that refer to it, like any shared block. When files have little of it left, their
-// bytes are appended to a pack once more and become theirs there, one by one (MovePacked), and the
-// block is garbage with the last of them.
+// of the files that refer to it, like any shared block. The rewriter frees its dead bytes
+// (../rewriting/README.md).
 //
 // The directory is the cluster's own: any client makes it, and packs in it, when it is missing;
 // nobody changes anything there by hand, and a listing of the root does not show it.
@@ -39,7 +38,10 @@ Result<> check_packed(const Tables& tables, const PackedPayload& bytes,
                       const placement::Policy& policy);
 void claim_packed(Tables& tables, const PackedPayload& bytes);
 
-// Whether compaction moves the bytes of this row. A row that is being taken apart gives them up.
+// Bytes leave the block. Whichever file leaves it last, it is kept for earlier exports.
+void note_moved(Tables& tables, BlockId id);
+
+// Whether the rewriter moves the bytes of this row. A row that is being taken apart gives them up.
 bool keeps_packed_bytes(const Tables& tables, const FileRow& row);
 
 // Notes how much the file has of the block, if that is of a pack and the file refers to it; to be

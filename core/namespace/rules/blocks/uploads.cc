@@ -20,6 +20,7 @@
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/pins.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/recoded_generation.h"
 #include "core/placement/stand_in.h"
 
 namespace dogfs::metadata {
@@ -174,6 +175,8 @@ PlacedBlock allocate(Tables& tables, FileHandle file, const std::vector<NodeId>&
 // The block's row as it will be, if the commit is in order.
 Result<BlockRow> merge_commit(const BlockRow& old, const CommittedBlock& commit) {
   BlockRow block = old;
+  // A stand-in may be recoded before its writer reports its last shards.
+  if (recoded_in(block.generation) && commit.length == block.length) return block;
   if (commit.generation != block.generation) {
     return fail(Code::kPrecondition, "block {} has generation {}, not {}", commit.block,
                 block.generation, commit.generation);

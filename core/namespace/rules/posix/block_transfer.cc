@@ -2,36 +2,9 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/garbage.h"
-#include "core/namespace/rules/blocks/known_blocks.h"
-#include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/rewriting/moves.h"
 
 namespace dogfs::metadata {
-namespace {
-
-// A block with more referrers is not worth compacting, and is counted by a later write.
-constexpr size_t kCountedReferrersMax = 64;
-
-// From here on each referrer says how many bytes it has, so that compaction finds the block.
-void count_like_pack(Tables& tables, BlockId id) {
-  // Mutant M3400: a block with overwritten bytes never enters the list of sparse blocks.
-  if (MUTANT("M3400")) return;
-  std::vector<FileHandle> files;
-  for (auto file = tables.first_referrer(id, {}); file;
-       file = tables.first_referrer(id, InodeId(file->file.value + 1))) {
-    // The extents of an upload have their planned lengths, which its publication changes.
-    if (files.size() == kCountedReferrersMax || tables.file(*file)->state == FileState::kUpload)
-      return;
-    files.push_back(*file);
-  }
-  BlockRow row = *tables.block(id);
-  // Other files and versions may have the whole block, so its digest stays until compaction.
-  if (!tables.has_admission()) forget_block(tables, row);
-  row.pack = true;
-  tables.put(id, row);
-  for (const FileHandle file : files) note_packed(tables, file, *tables.file(file), id);
-}
-
-}  // namespace
 
 void BlockTransfer::add(Shares Block::* side, FileHandle holder, std::span<const Extent> extents) {
   for (const Extent& extent : extents) {
@@ -76,7 +49,9 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
     for (const auto& [holder, share] : block.had)
       if (kept.extents == 0 || (row.shared && !block.has.contains(holder)))
         release_extents(tables, entry, holder.file, {{.block = id}}, ReferredBlocks({}), waste);
-    if (kept.extents > 0 && is_split && !row.pack && !row.append) count_like_pack(tables, id);
+    // Mutant M3400: a block with overwritten bytes never enters the list of sparse blocks.
+    if (kept.extents == 0 || !is_split || row.pack || MUTANT("M3400")) continue;
+    if (row.append || !count_live_bytes(tables, id, {})) note_cut_block(tables, id, {});
   }
 }
 

@@ -66,8 +66,7 @@ Result<> admit_links_of_tree(const Tables& tables, const Rename& operation, cons
 }
 
 placement::Policy stored_policy(const Tables& tables, const Extent& extent) {
-  const BlockRow block = *tables.block(extent.block);
-  return block.has_log() ? block.append->target : block.stands_in_for.value_or(block.policy);
+  return tables.block(extent.block)->assured_policy();
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/piece_tree.h"
+#include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/permissions.h"
@@ -294,6 +295,8 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
   for (size_t i = std::max<size_t>(1, kept.size()) - 1; i < old.size(); ++i) {
     note_packed(tables, found.file, found.row, old[i].block);
   }
+  if (!kept.empty() && kept.back() != old[kept.size() - 1])
+    note_cut_block(tables, kept.back().block, found.file);
   return Done{};
 }
 

@@ -9,8 +9,10 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/content_mode_names.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/store/recoded_generation.h"
 #include "core/namespace/store/schema.h"
 #include "core/placement/cluster_map.h"
+#include "nodes/client/procedures/recovery/conversion_text.h"
 #include "nodes/client/procedures/recovery/posix_text.h"
 #include "nodes/client/procedures/recovery/row_text.h"
 #include "nodes/client/procedures/recovery/schedule_text.h"
@@ -27,7 +29,7 @@ constexpr std::array<std::string_view, 4> kFileStates{"span", "upload", "publish
 constexpr std::array<std::string_view, 7> kBlockStates{"",        "open",      "sealed", "garbage",
                                                        "ordered", "appending", "sealing"};
 constexpr std::array<std::string_view, 4> kPending{"", "garbage", "tree", "file"};
-constexpr std::array<std::string_view, 4> kWastes{"", "moved", "removed", "unread"};
+constexpr std::array<std::string_view, 5> kWastes{"", "moved", "removed", "unread", "reserved"};
 constexpr std::array<std::string_view, 4> kLabelKinds{"", "xattrs", "headers", "tags"};
 
 // --- Values ---
@@ -112,6 +114,7 @@ Result<json> directory_line(const key::Parsed& key, std::string_view value) {
   if (row.cell_bytes) line["cell_bytes"] = *row.cell_bytes;
   if (row.content_mode) line["content"] = content_mode_name(*row.content_mode);
   if (row.encryption_key) line["encryption_key"] = bytes_to_json(*row.encryption_key);
+  add_conversion(row, line);
   if (row.packs) line["packs"] = true;
   if (row.quota.bytes) line["quota_bytes"] = *row.quota.bytes;
   if (row.quota.entries) line["quota_entries"] = *row.quota.entries;
@@ -227,12 +230,12 @@ json append_to_json(const AppendRow& append) {
   if (append.next) {
     json nodes = json::array();
     for (const NodeId node : append.next->nodes) nodes.push_back(node.value);
-    out["next"] = {{"generation", append.next->generation.value},
+    out["next"] = {{"generation", generation_to_json(append.next->generation)},
                    {"attempt", append.next->attempt},
                    {"nodes", std::move(nodes)}};
   }
   for (const FormerRow& former : append.former) {
-    json one{{"generation", former.generation.value},
+    json one{{"generation", generation_to_json(former.generation)},
              {"ordered", former.ordered},
              {"shards", shards_to_json(former.shards)}};
     if (former.clock) one["clock"] = *former.clock;
@@ -247,7 +250,7 @@ Result<json> block_line(const key::Parsed& key, std::string_view value) {
             {"id", hex(BlockId(key.id))},
             {"state", kBlockStates[static_cast<size_t>(row.state)]},
             {"policy", row.policy.text()},
-            {"generation", row.generation.value},
+            {"generation", generation_to_json(row.generation)},
             {"placement_version", row.placement_version.value},
             {"length", row.length}};
   if (row.shared) line["shared"] = true;
@@ -258,6 +261,7 @@ Result<json> block_line(const key::Parsed& key, std::string_view value) {
   if (row.digest) line["sha256"] = row.digest->text();
   if (row.known_in) line["known_in"] = hex(row.known_in);
   if (row.disowned) line["disowned"] = true;
+  add_conversion(row, line);
   if (row.moved) line["moved"] = true;
   if (row.stands_in_for) line["stands_in_for"] = row.stands_in_for->text();
   return line;
@@ -327,6 +331,7 @@ ImportedRow directory_row(const Line& line) {
                    .attributes = attributes_of(line),
                    .block_bytes = optional_at<uint64_t>(line, "block_bytes"),
                    .cell_bytes = optional_at<uint32_t>(line, "cell_bytes")};
+  read_conversion(line, row);
   row.packs = line.value("packs", false);
   if (line.contains("encryption_key")) row.encryption_key = bytes_of(line.at("encryption_key"));
   if (line.contains("content")) {
@@ -423,11 +428,11 @@ void check_width(size_t shards, const placement::Policy& policy, const char* fie
 }
 
 NextRow next_of(const json& value, const placement::Policy& target) {
-  NextRow out{.generation = Generation(integer<uint64_t>(value.at("generation"))),
+  NextRow out{.generation = generation_of(value.at("generation")),
               .attempt = integer<uint64_t>(value.at("attempt")),
               .nodes = {}};
   for (const json& node : value.at("nodes")) out.nodes.emplace_back(integer<uint32_t>(node));
-  check_width(out.nodes.size(), target, "append");
+  check_width(out.nodes.size(), recoded_policy(out.generation).value_or(target), "append");
   return out;
 }
 
@@ -446,7 +451,7 @@ AppendRow append_of(const json& value) {
                 .former = {}};
   if (value.contains("next")) out.next = next_of(value.at("next"), out.target);
   for (const json& former : value.value("former", json::array()))
-    out.former.push_back({.generation = Generation(integer<uint64_t>(former.at("generation"))),
+    out.former.push_back({.generation = generation_of(former.at("generation")),
                           .ordered = former.at("ordered").get<bool>(),
                           .shards = shards_of(former.at("shards")),
                           .clock = optional_at<uint64_t>(former, "clock")});
@@ -457,7 +462,7 @@ ImportedRow block_row(const Line& line) {
   BlockRow row{
       .state = name_of<BlockState>(line.at("state"), kBlockStates),
       .policy = policy_of(line.at("policy")),
-      .generation = Generation(integer<uint64_t>(line.at("generation"))),
+      .generation = generation_of(line.at("generation")),
       .placement_version = PlacementVersion(integer<uint64_t>(line.at("placement_version"))),
       .length = integer<uint64_t>(line.at("length")),
       .shared = line.value("shared", false),
@@ -471,6 +476,7 @@ ImportedRow block_row(const Line& line) {
   row.disowned = line.value("disowned", false);
   if ((row.known_in || row.disowned) && !row.digest)
     throw Malformed{"is missing, though the block is known by it or disowned", "sha256"};
+  read_conversion(line, row);
   row.moved = line.value("moved", false);
   if (line.contains("stands_in_for")) row.stands_in_for = policy_of(line.at("stands_in_for"));
   if (row.moved && row.digest) throw Malformed{"is given, but blocks of packs have none", "sha256"};

@@ -1,0 +1,237 @@
+#pragma once
+// Operations, queries and tasks of the rewriter (rules/rewriting/README.md). Plain values. Only
+// ConvertTree comes in a session. The other operations are harmless when late or repeated.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/limits.h"
+#include "core/namespace/api/inode.h"
+#include "core/namespace/api/operations/blocks.h"
+#include "core/placement/policy.h"
+
+namespace dogfs::metadata {
+
+// --- Moves ---
+
+// Places a new block, which is garbage until a MoveBytes takes it. kUnavailable: too few servers
+// are live and have room. Answer: ConversionBegun, without a log.
+struct ReserveBlock {
+  uint32_t slot = 0;
+  placement::Policy policy;
+  uint64_t length = 0;
+  bool frees = false;  // it replaces larger blocks, so it may use the reserve of the disks
+  void describe(auto& fields) {
+    fields(1, "slot", slot);
+    fields(2, "policy", policy);
+    fields(3, "length", length);
+    fields(4, "frees", frees);
+  }
+  bool operator==(const ReserveBlock&) const = default;
+};
+
+// Stored bytes of a file: a range of a block, or all its inline bytes.
+struct MovedRange {
+  FileHandle file;
+  BlockId from = {};  // 0: inline
+  uint64_t offset = 0;
+  uint64_t length = 0;
+  uint64_t fingerprint = 0;  // of inline bytes
+  uint64_t to_offset = 0;    // in the new block
+  void describe(auto& fields) {
+    fields(1, "file", file);
+    fields(2, "from", from);
+    fields(3, "offset", offset);
+    fields(4, "length", length);
+    fields.fixed(5, "fingerprint", fingerprint);
+    fields(6, "to_offset", to_offset);
+  }
+  bool operator==(const MovedRange&) const = default;
+};
+
+// Says that the reserved block has a copy of these ranges, and points their files at it. A range
+// that its file no longer has is skipped. kPrecondition: the reservation has expired, or the copy
+// would survive fewer losses than a source. Answer: StepTaken, with the number of changed files.
+struct MoveBytes {
+  BlockId block;
+  std::vector<DurableShard> shards;
+  std::vector<MovedRange> ranges;
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "shards", shards, limits::kShardsMax);
+    fields(3, "ranges", ranges, limits::kMovesPerEntry);
+  }
+  bool operator==(const MoveBytes&) const = default;
+};
+
+// Starts to count the live bytes of a block that was cut. `file` has it, unless it is shared.
+struct CountLiveBytes {
+  BlockId block;
+  FileHandle file;
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "file", file);
+  }
+  bool operator==(const CountLiveBytes&) const = default;
+};
+
+// The inline bytes of a task's files. Only a task tells their fingerprints, so a chunk server
+// cannot read other files.
+struct InlineBytesQuery {
+  std::vector<MovedRange> ranges;
+  void describe(auto& fields) { fields(1, "ranges", ranges, limits::kInlineFilesPerAnswer); }
+  bool operator==(const InlineBytesQuery&) const = default;
+};
+
+struct InlineBytes {
+  std::vector<std::string> contents;  // empty for a file that has changed
+  void describe(auto& fields) {
+    fields(1, "contents", contents, limits::kInlineFilesPerAnswer, limits::kInlineBytesMax);
+  }
+  bool operator==(const InlineBytes&) const = default;
+};
+
+// --- Conversion to the storage policy of a directory ---
+
+// Starts the conversion of a tree, or starts it again at another rate. kNotFound; kPrecondition:
+// not a directory, or too few servers; kTooLarge: too many conversions run.
+struct ConvertTree {
+  std::string path;
+  std::optional<uint64_t> bytes_per_second = {};  // absent: no limit; 0: paused
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "bytes_per_second", bytes_per_second);
+  }
+  bool operator==(const ConvertTree&) const = default;
+};
+
+// How far the steps over a large file have come.
+struct FileProgress {
+  uint64_t offset = 0;   // of the next step; 0: at the start, or past the end
+  uint64_t stamp = 0;    // with another stamp the steps begin again
+  bool waiting = false;  // some block so far is not converted yet
+  void describe(auto& fields) {
+    fields(1, "offset", offset);
+    fields.fixed(2, "stamp", stamp);
+    fields(3, "waiting", waiting);
+  }
+  bool operator==(const FileProgress&) const = default;
+};
+
+struct FileStep {
+  InodeId directory;
+  std::string name;
+  std::optional<placement::Policy> removed_from = {};  // in the trash: that of its old place
+  bool shared_too = false;  // also change shared blocks that are strong enough
+  FileProgress progress = {};
+  void describe(auto& fields) {
+    fields(1, "directory", directory);
+    fields(2, "name", name, limits::kPathBytesMax);
+    fields(3, "removed_from", removed_from);
+    fields(4, "shared_too", shared_too);
+    fields(5, "progress", progress);
+  }
+  bool operator==(const FileStep&) const = default;
+};
+
+// Marks the next blocks of each file, and gives a converted file its new storage policy. Answer:
+// the FileProgress of the last step.
+struct ConvertFiles {
+  std::vector<FileStep> steps;
+  void describe(auto& fields) { fields(1, "steps", steps, limits::kConversionStepMax); }
+  bool operator==(const ConvertFiles&) const = default;
+};
+
+// Marks blocks of files that only snapshots have. It weakens none. Answer: FileProgress.
+struct ConvertBlocks {
+  std::vector<BlockId> blocks;
+  placement::Policy policy;
+  bool shared_too = false;
+  void describe(auto& fields) {
+    fields(1, "blocks", blocks, limits::kConversionStepMax);
+    fields(2, "policy", policy);
+    fields(3, "shared_too", shared_too);
+  }
+  bool operator==(const ConvertBlocks&) const = default;
+};
+
+// Compares the weaker mark of a shared block with the demands of its next files.
+struct CheckDemands {
+  BlockId block;
+  void describe(auto& fields) { fields(1, "block", block); }
+  bool operator==(const CheckDemands&) const = default;
+};
+
+// The files whose names lie in these slots are converted.
+struct FinishConversion {
+  InodeId directory;
+  uint64_t serial = 0;
+  uint32_t first_slot = 0;
+  uint32_t last_slot = 0;
+  void describe(auto& fields) {
+    fields(1, "directory", directory);
+    fields(2, "serial", serial);
+    fields(3, "first_slot", first_slot);
+    fields(4, "last_slot", last_slot);
+  }
+  bool operator==(const FinishConversion&) const = default;
+};
+
+// The conversions in the group of a slot.
+struct ConversionsQuery {
+  uint32_t slot = 0;
+  void describe(auto& fields) { fields(1, "slot", slot); }
+  bool operator==(const ConversionsQuery&) const = default;
+};
+
+struct ListedConversion {
+  std::string path;
+  placement::Policy policy;
+  std::optional<uint64_t> bytes_per_second = {};
+  void describe(auto& fields) {
+    fields(1, "path", path, limits::kPathBytesMax);
+    fields(2, "policy", policy);
+    fields(3, "bytes_per_second", bytes_per_second);
+  }
+  bool operator==(const ListedConversion&) const = default;
+};
+
+struct ConversionListing {
+  std::vector<ListedConversion> conversions = {};
+  uint64_t blocks = 0;  // that are marked
+  uint64_t bytes = 0;
+  std::string obstacle = {};  // why the first of them has to wait
+  uint32_t last_slot = 0;     // of the group
+  void describe(auto& fields) {
+    fields(1, "conversions", conversions, limits::kConversionsMax);
+    fields(2, "blocks", blocks);
+    fields(3, "bytes", bytes);
+    fields(4, "obstacle", obstacle, limits::kErrorTextBytesMax);
+    fields(5, "last_slot", last_slot);
+  }
+  bool operator==(const ConversionListing&) const = default;
+};
+
+// --- Work for a chunk server ---
+
+// Either a block to recode, or bytes to move into new blocks of `target`.
+struct RewriteTask {
+  uint64_t id = 0;
+  BlockId recode = {};
+  ReserveBlock target = {};             // its length is the most for one block
+  std::vector<BlockId> emptied = {};    // all their live bytes move
+  std::vector<MovedRange> ranges = {};  // these move too, in this order
+  void describe(auto& fields) {
+    fields.fixed(1, "id", id);
+    fields(2, "recode", recode);
+    fields(3, "target", target);
+    fields(4, "emptied", emptied, limits::kSourcesPerRewrite);
+    fields(5, "ranges", ranges, limits::kRangesPerRewrite);
+  }
+  bool operator==(const RewriteTask&) const = default;
+};
+
+}  // namespace dogfs::metadata

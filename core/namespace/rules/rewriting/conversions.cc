@@ -1,0 +1,152 @@
+#include "core/namespace/rules/rewriting/conversions.h"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "core/namespace/api/path.h"
+#include "core/namespace/api/slots.h"
+#include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/rules/tree/admission.h"
+#include "core/namespace/rules/tree/resolve.h"
+#include "core/namespace/store/tables.h"
+#include "core/namespace/store/trash_names.h"
+#include "core/placement/placement.h"
+
+namespace dogfs::metadata {
+namespace {
+
+Result<> check_converter(const Asker* asker) {
+  if (asker == nullptr) return {};
+  return fail(Code::kDenied, "user {} is not allowed to manage conversions; ask an administrator",
+              shown(asker->user));
+}
+
+SlotRange slots_of_tree(const Tables& tables, InodeId directory) {
+  const SharedDirectory* shared = tables.shared(directory);
+  return shared != nullptr ? shared->scope : SlotRange::of(slot_of(directory));
+}
+
+uint32_t unconverted_slots(const TreeConversion& conversion, SlotRange slots) {
+  uint32_t left = slots.size();
+  for (const SlotRange done : conversion.done)
+    if (done.meets(slots))
+      left -= SlotRange{std::max(done.first, slots.first), std::min(done.last, slots.last)}.size();
+  return left;
+}
+
+void add_converted(std::vector<SlotRange>& done, SlotRange added) {
+  const auto touches = [added](SlotRange other) {
+    return other.first <= added.last + 1 && added.first <= other.last + 1;
+  };
+  for (const SlotRange other : done)
+    if (touches(other))
+      added = {std::min(added.first, other.first), std::max(added.last, other.last)};
+  std::erase_if(done, touches);
+  done.insert(std::ranges::lower_bound(done, added.first, {}, &SlotRange::first), added);
+}
+
+std::string converted_path(const Tables& tables, InodeId directory) {
+  std::string path;
+  for (const InodeId above : directories_from(tables, directory))
+    if (above != kRootDirectory)
+      path.insert(0, "/" + std::string(tables.name_of_directory(above).value_or("?")));
+  return path.empty() ? "/" : path.substr(0, limits::kPathBytesMax);
+}
+
+}  // namespace
+
+std::optional<std::string_view> top_name_above(const Tables& tables, InodeId directory) {
+  const std::vector<InodeId> above = directories_from(tables, directory);
+  if (above.size() < 2 || above.back() != kRootDirectory) return std::nullopt;
+  return tables.name_of_directory(above[above.size() - 2]);
+}
+
+// A rename or an import may have left a mark that no group is missing from.
+bool converts_here(const Tables& tables, InodeId directory) {
+  const auto row = tables.directory(directory);
+  if (!row || !row->conversion) return false;
+  return unconverted_slots(*row->conversion, tables.group().slots) > 0 ||
+         unconverted_slots(*row->conversion, slots_of_tree(tables, directory)) == 0;
+}
+
+std::optional<uint64_t> conversion_rate(const Tables& tables) {
+  std::optional<uint64_t> lowest;
+  for (const InodeId directory : tables.rewrites().conversions()) {
+    const TreeConversion conversion = *tables.directory(directory)->conversion;
+    if (!conversion.bytes_per_second) continue;
+    const uint64_t own = tables.group().slots.size();
+    const uint64_t all =
+        std::max<uint64_t>(own, unconverted_slots(conversion, slots_of_tree(tables, directory)));
+    const uint64_t share = (*conversion.bytes_per_second * own + all - 1) / all;
+    lowest = std::min(share, lowest.value_or(share));
+  }
+  return lowest;
+}
+
+Result<ConversionListing> list_conversions(const Tables& tables, const Asker* asker,
+                                           const ConversionsQuery& query) {
+  TRY_VOID(check_converter(asker));
+  if (query.slot >= kSlots) return fail(Code::kInvalid, "there is no slot {}", query.slot);
+  const Slot slot(static_cast<uint16_t>(query.slot));
+  std::ignore = tables.slot(slot);  // sends the query to that slot's group
+  if (!tables.owns_slot(slot))
+    return fail(Code::kUnavailable, "the metadata groups are being split; try again");
+  ConversionListing out{.blocks = tables.own_counters().converting_blocks,
+                        .bytes = tables.own_counters().converting_bytes,
+                        .last_slot = tables.last_own_slot()};
+  for (const InodeId directory : tables.rewrites().conversions())
+    if (out.conversions.size() < limits::kConversionsMax)
+      out.conversions.push_back({converted_path(tables, directory),
+                                 layout_in(tables, directory).policy,
+                                 tables.directory(directory)->conversion->bytes_per_second});
+  const RewriteIndex::Queue& marked = tables.rewrites().queue(RewriteReason::kMarked);
+  if (marked.empty()) return out;
+  const auto places = place_recoded(tables, *tables.block(BlockId(marked.begin()->first.id)), 0);
+  if (!places) out.obstacle = places.error().message;
+  return out;
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const ConvertTree& operation) {
+  TRY_VOID(check_converter(entry.asker));
+  TRY_VOID(check_not_in_packs(tables, operation.path));
+  TRY(target, resolve(tables, operation.path));
+  if (!target.entry)
+    return fail(Code::kNotFound, "there is no directory {}", shown(operation.path));
+  const InodeId id = target.entry->id;
+  if (target.entry->kind != EntryKind::kDirectory || top_name_above(tables, id) == kTrashName)
+    return fail(Code::kPrecondition,
+                "{} is a file, or in the trash; convert the directory that it belongs to",
+                shown(operation.path));
+  TRY_VOID(placement::check_fits(tables.map(), layout_in(tables, id).policy));
+  DirectoryRow row = *tables.directory(id);
+  if (!row.conversion && tables.rewrites().conversions().size() >= limits::kConversionsMax)
+    return fail(Code::kTooLarge,
+                "{} conversions are running, which is the most; wait for them: dogfs admin "
+                "conversions --wait",
+                limits::kConversionsMax);
+  auto rate = operation.bytes_per_second;
+  if (rate) rate = std::min(*rate, limits::kConversionRateMax);
+  row.conversion = {.serial = std::max(entry.order, entry.index.value), .bytes_per_second = rate};
+  tables.put(id, row);
+  return Done{};
+}
+
+Response apply(Tables& tables, const EntryContext&, const FinishConversion& operation) {
+  if (operation.first_slot > operation.last_slot || operation.last_slot >= kSlots)
+    return fail(Code::kInvalid, "there are no slots from {} to {}", operation.first_slot,
+                operation.last_slot);
+  auto row = tables.directory(operation.directory);
+  if (!row || !row->conversion || row->conversion->serial != operation.serial) return Done{};
+  add_converted(row->conversion->done, {static_cast<uint16_t>(operation.first_slot),
+                                        static_cast<uint16_t>(operation.last_slot)});
+  if (unconverted_slots(*row->conversion, slots_of_tree(tables, operation.directory)) == 0)
+    row->conversion.reset();
+  tables.put(operation.directory, *row);
+  return Done{};
+}
+
+}  // namespace dogfs::metadata

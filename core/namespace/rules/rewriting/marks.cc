@@ -1,0 +1,214 @@
+#include "core/namespace/rules/rewriting/marks.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/base/digest.h"
+#include "core/base/mutation.h"
+#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/rewriting/conversions.h"
+#include "core/namespace/rules/tree/admission.h"
+#include "core/namespace/store/tables.h"
+#include "core/namespace/store/trash_names.h"
+
+namespace dogfs::metadata {
+namespace {
+
+placement::Policy stronger_policy(const placement::Policy& first, const placement::Policy& second) {
+  return first.is_weaker_than(second) ? second : first;
+}
+
+// The strongest demand among the directories of a file's names.
+placement::Policy policy_of_names(const Tables& tables, InodeId directory, const FileRow& row) {
+  if (row.posix.place) directory = row.posix.place->directory;
+  placement::Policy policy = layout_in(tables, directory).policy;
+  for (const FileHandle link : row.posix.links)
+    policy = stronger_policy(policy,
+                             layout_in(tables, tables.file(link)->posix.place->directory).policy);
+  return policy;
+}
+
+// A recoding that has begun was for another mark.
+void set_block_mark(const Tables& tables, BlockRow& block, const placement::Policy& policy,
+                    std::optional<InodeId> unchecked_from) {
+  const bool needed = policy != block.unmarked_policy();
+  block.converts_to = needed ? std::optional(policy) : std::nullopt;
+  block.unchecked_from = needed ? unchecked_from : std::nullopt;
+  if (!block.append || block.has_log()) return;
+  give_up_next(tables, *block.append);
+  if (block.append->former.empty()) block.append.reset();
+}
+
+class BlockMarker {
+ public:
+  BlockMarker(const Tables& tables, placement::Policy policy, bool may_weaken, bool shared_too)
+      : tables_(tables), policy_(policy), may_weaken_(may_weaken), shared_too_(shared_too) {}
+
+  // `own`: no other file shares the row of `holder`.
+  void mark(BlockId id, FileHandle holder, bool own) {
+    auto block = tables_.block(id);
+    if (!block || block->is_garbage() || block->state == BlockState::kOpen) return;
+    const placement::Policy present = block->converts_to.value_or(block->unmarked_policy());
+    if (present != policy_) {
+      // Only the first file of a block asks to weaken it, or each would start the check again.
+      const bool first = own && (!block->shared ||
+                                 (tables_.first_referrer(id, {}) == holder && !block->unsealed()));
+      const bool alone =
+          first && (!block->shared || !tables_.first_referrer(id, InodeId(holder.file.value + 1)));
+      const bool weakens = policy_.is_weaker_than(present);
+      // A snapshot may have another file that shared the block.
+      const bool may_weaken = may_weaken_ && first && !(block->shared && tables_.has_snapshots());
+      if (present.is_weaker_than(policy_) || ((alone || shared_too_) && (!weakens || may_weaken))) {
+        // Mutant M4101: a shared block is weakened for one of its files.
+        const bool checks =
+            block->shared && !alone && !MUTANT("M4101") && (weakens || block->unchecked_from);
+        set_block_mark(tables_, *block, policy_, checks ? std::optional(InodeId()) : std::nullopt);
+        rows.blocks[id] = *block;
+      }
+    }
+    rows.progress.waiting = rows.progress.waiting || block->converts_to;
+  }
+
+  // Both go on at the offset `from`, and leave the offset of the next step in the progress.
+  void mark_extents(FileHandle file, const FileRow& row) {
+    for (const Extent& extent : row.extents) {
+      if (extent.file_offset + extent.length < from) continue;
+      if (++seen_ > limits::kConversionStepMax) {
+        rows.progress.offset = extent.file_offset;
+        return;
+      }
+      mark(extent.block, file, true);
+    }
+  }
+
+  void mark_pieces(FileHandle holder, const FileRow& row, uint64_t offset, bool own) {
+    for (const Extent& extent : row.extents) mark(extent.block, holder, own);
+    seen_ += 1 + row.extents.size();
+    uint64_t end = offset;
+    for (const Piece& piece : row.pieces) {
+      const uint64_t begin = std::exchange(end, end + piece.length);
+      if (piece.kind != PieceKind::kSpan || end <= from || rows.progress.offset > 0) continue;
+      if (seen_ >= limits::kConversionStepMax && begin > from) {
+        rows.progress.offset = begin;
+        return;
+      }
+      FileRow span = *tables_.file(piece.span);
+      const bool own_span = own && span.posix.sharers == 1;
+      mark_pieces(piece.span, span, begin, own_span);
+      if (span.policy.is_weaker_than(policy_) ||
+          (policy_.is_weaker_than(span.policy) && own_span && may_weaken_)) {
+        span.policy = policy_;
+        rows.files[piece.span] = std::move(span);
+      }
+    }
+  }
+
+  // A row never claims more than its blocks have. A file that is being written takes an equally
+  // strong policy at once, or its new blocks would keep the conversion from ending.
+  void settle(FileHandle file, FileRow row) {
+    const bool converted = rows.progress.offset == 0 && !rows.progress.waiting;
+    const bool written = row.appends > 0 || row.posix.claims > 0;
+    const bool due = policy_.is_weaker_than(row.policy)
+                         ? may_weaken_
+                         : converted || (written && !row.policy.is_weaker_than(policy_));
+    if (!due || row.policy == policy_) return;
+    row.policy = policy_;
+    rows.files[file] = std::move(row);
+  }
+
+  MarkedRows rows;
+  uint64_t from = 0;
+
+ private:
+  const Tables& tables_;
+  const placement::Policy policy_;
+  const bool may_weaken_;
+  const bool shared_too_;
+  size_t seen_ = 0;
+};
+
+FileProgress store_marked(Tables& tables, const MarkedRows& rows) {
+  for (const auto& [id, block] : rows.blocks) tables.put(id, block);
+  for (const auto& [file, row] : rows.files) {
+    tables.put(file, row);
+    tables.update_links(file, row);
+  }
+  return rows.progress;
+}
+
+}  // namespace
+
+MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
+  const auto name = tables.dentry(step.directory, step.name);
+  if (!name || name->kind != EntryKind::kFile) return {};
+  FileRow row = *tables.file(name->file());
+  const FileHandle file = row.identity(name->file());
+  if (row.posix.link) row = *tables.file(file);
+  if (row.pack || row.posix.type != FileType::kRegular) return {};
+  const placement::Policy policy =
+      step.removed_from.value_or(policy_of_names(tables, step.directory, row));
+  // A removed file may be restored to any place, so it keeps its strength.
+  const bool removed = step.removed_from || top_name_above(tables, step.directory) == kTrashName;
+  BlockMarker marker(tables, policy, !removed, step.shared_too);
+  // Writes keep the offsets of pieces, and bring no weaker block.
+  FileProgress& progress = marker.rows.progress;
+  progress.stamp = Digest()
+                       .add(file.file.value)
+                       .add(uint64_t{policy.code()})
+                       .add(row.pieces.empty() ? row.cuts + 1 : 0)
+                       .value();
+  if (progress.stamp == step.progress.stamp) {
+    marker.from = step.progress.offset;
+    progress.waiting = step.progress.waiting;
+  }
+  if (row.pieces.empty())
+    marker.mark_extents(file, row);
+  else
+    marker.mark_pieces(file, row, 0, true);
+  marker.settle(file, std::move(row));
+  return std::move(marker.rows);
+}
+
+MarkedRows rows_marked_by(const Tables& tables, const ConvertBlocks& operation) {
+  BlockMarker marker(tables, operation.policy, false, operation.shared_too);
+  for (const BlockId block : operation.blocks) marker.mark(block, {}, false);
+  return std::move(marker.rows);
+}
+
+Response apply(Tables& tables, const EntryContext&, const ConvertFiles& operation) {
+  FileProgress last;
+  for (const FileStep& step : operation.steps)
+    last = store_marked(tables, rows_marked_by(tables, step));
+  return last;
+}
+
+Response apply(Tables& tables, const EntryContext&, const ConvertBlocks& operation) {
+  return store_marked(tables, rows_marked_by(tables, operation));
+}
+
+// No file that demands more can join meanwhile: admission goes by the mark.
+Response apply(Tables& tables, const EntryContext&, const CheckDemands& operation) {
+  const BlockId id = operation.block;
+  auto block = tables.block(id);
+  if (!block || block->is_garbage() || !block->unchecked_from) return Done{};
+  placement::Policy policy = *block->converts_to;
+  // Each file of another group costs a round of the transaction.
+  const size_t most = tables.in_transaction() ? 2 : limits::kConversionStepMax;
+  auto file = tables.first_referrer(id, *block->unchecked_from);
+  for (size_t seen = 0; file && seen < most; ++seen) {
+    const FileRow row = *tables.file(*file);
+    policy = stronger_policy(policy, row.policy);
+    const InodeId directory = tables.directory_of_file(*file);
+    if (row.state == FileState::kPublished && tables.directory(directory))
+      policy = stronger_policy(policy, policy_of_names(tables, directory, row));
+    file = tables.first_referrer(id, InodeId(file->file.value + 1));
+  }
+  if (policy != block->converts_to && !policy.is_weaker_than(block->unmarked_policy()))
+    policy = block->unmarked_policy();
+  set_block_mark(tables, *block, policy, file ? std::optional(file->file) : std::nullopt);
+  tables.put(id, *block);
+  return Done{};
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,29 @@
+#pragma once
+// Marks: which blocks of a file are to get the storage policy of its directory (README.md). A step
+// is computed without a write, so the leader proposes only the steps that change a row.
+
+#include <map>
+
+#include "core/namespace/api/commands.h"
+#include "core/namespace/rules/entry_context.h"
+#include "core/namespace/store/schema.h"
+
+namespace dogfs::metadata {
+
+class Tables;
+
+// The rows that a step changes.
+struct MarkedRows {
+  std::map<BlockId, BlockRow> blocks;
+  std::map<FileHandle, FileRow> files;
+  FileProgress progress;
+  size_t size() const { return blocks.size() + files.size(); }
+};
+MarkedRows rows_marked_by(const Tables& tables, const FileStep& step);
+MarkedRows rows_marked_by(const Tables& tables, const ConvertBlocks& operation);
+
+Response apply(Tables& tables, const EntryContext& entry, const ConvertFiles& operation);
+Response apply(Tables& tables, const EntryContext& entry, const ConvertBlocks& operation);
+Response apply(Tables& tables, const EntryContext& entry, const CheckDemands& operation);
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,284 @@
+#include "core/namespace/rules/rewriting/moves.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/base/digest.h"
+#include "core/base/mutation.h"
+#include "core/base/sha256.h"
+#include "core/namespace/api/cluster_version.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/api/slots.h"
+#include "core/namespace/api/users_directory.h"
+#include "core/namespace/rules/blocks/blocks.h"
+#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/known_blocks.h"
+#include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/posix/block_transfer.h"
+#include "core/namespace/rules/rewriting/conversions.h"
+#include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+namespace {
+
+Result<> check_rewriter(const Asker* asker) {
+  if (asker == nullptr) return {};
+  return fail(Code::kDenied, "user {} is not allowed to move stored bytes", shown(asker->user));
+}
+
+// Empty: they cannot be counted now. A block with very many files is not worth the entry.
+std::vector<FileHandle> countable_files(const Tables& tables, BlockId id, FileHandle owner) {
+  constexpr size_t kCountedFilesMax = 64;
+  const auto block = tables.block(id);
+  if (!block || block->state != BlockState::kSealed || block->pack) return {};
+  if (!block->shared) {
+    const auto row = tables.file(owner);
+    const bool has_it = row && row->state != FileState::kUpload &&
+                        std::ranges::count(row->extents, id, &Extent::block) > 0;
+    return has_it ? std::vector{owner} : std::vector<FileHandle>();
+  }
+  std::vector<FileHandle> files;
+  for (auto file = tables.first_referrer(id, {}); file;
+       file = tables.first_referrer(id, InodeId(file->file.value + 1))) {
+    // The extents of an upload have their planned lengths, which its publication changes.
+    if (files.size() == kCountedFilesMax || tables.file(*file)->state == FileState::kUpload)
+      return {};
+    files.push_back(*file);
+  }
+  return files;
+}
+
+bool has_inline_range(const Tables& tables, const FileRow& row, const MovedRange& range) {
+  return may_leave_memory(tables, range.file, row) && row.content.size() == range.length &&
+         inline_fingerprint(range.file, row.content) == range.fingerprint;
+}
+
+// The row of the new block once it is in use. An earlier MoveBytes may have taken it already.
+Result<BlockRow> filled_block(const Tables& tables, const MoveBytes& operation) {
+  const BlockId id = operation.block;
+  auto block = tables.block(id);
+  if (block && block->compactable() && block->generation == Generation(1) && !block->converts_to &&
+      tables.referred(id))
+    return *std::move(block);
+  if (!block || block->state != BlockState::kGarbage ||
+      tables.outbox(slot_of(id), OutboxKind::kGarbage, id.value)->waste != Waste::kReserved)
+    return fail(Code::kPrecondition, "block {} is not reserved for moved bytes any more", id);
+  for (const DurableShard& shard : operation.shards) {
+    if (shard.index >= block->shards.size() || !block->shards[shard.index].node)
+      return fail(Code::kInvalid, "block {} has no server for shard {}", id, shard.index);
+    block->shards[shard.index].durable = true;
+    block->shards[shard.index].checksum = shard.checksum;
+  }
+  block->state = BlockState::kSealed;
+  block->shared = true;
+  block->pack = true;
+  return *std::move(block);
+}
+
+// False: the source is gone, or is being converted.
+Result<bool> may_move_into(const Tables& tables, const BlockRow& target, const MovedRange& range) {
+  const auto within = [&](uint64_t offset, uint64_t end) {
+    return range.length > 0 && range.length <= end && offset <= end - range.length;
+  };
+  if (!within(range.to_offset, target.length) || !within(range.offset, limits::kBlockBytesMax))
+    return fail(Code::kInvalid, "{} bytes from offset {} do not fit at offset {} of the new block",
+                range.length, range.offset, range.to_offset);
+  uint32_t needed = target.policy.width();
+  if (range.from) {
+    const auto source = tables.block(range.from);
+    if (!source || source->state != BlockState::kSealed || source->append ||
+        target.policy.is_weaker_than(source->destined_policy()))
+      return false;
+    needed = shards_to_replace(tables, *source, target.policy);
+  }
+  TRY_VOID(check_present(tables, target.shards, needed));
+  return true;
+}
+
+using RangesByBlock = std::map<BlockId, std::map<uint64_t, MovedRange>>;  // then by offset
+
+// The row's extents, with the moved parts in the new block. Neighbours there become one extent.
+std::vector<Extent> redirected(const FileRow& row, const RangesByBlock& moved, BlockId to) {
+  std::vector<Extent> out;
+  for (Extent rest : row.extents) {
+    const auto ranges = moved.find(rest.block);
+    if (ranges == moved.end()) {
+      out.push_back(rest);
+      continue;
+    }
+    const auto take = [&](uint64_t length, BlockId block, uint64_t offset) {
+      const bool joins = block == to && row.pieces.empty() && row.segments.empty() &&
+                         !out.empty() && out.back().block == to &&
+                         out.back().block_offset + out.back().length == offset;
+      if (joins) out.back().length += length;
+      if (!joins && length > 0) out.push_back({rest.file_offset, length, block, offset});
+      rest = {rest.file_offset + length, rest.length - length, rest.block,
+              rest.block_offset + length};
+    };
+    for (const auto& [offset, range] : ranges->second) {
+      const uint64_t begin = std::max(offset, rest.block_offset);
+      const uint64_t end = std::min(offset + range.length, rest.block_offset + rest.length);
+      if (begin >= end) continue;
+      take(begin - rest.block_offset, rest.block, rest.block_offset);
+      // Mutant M104: every range of a file is taken to begin the new block.
+      take(end - begin, to, (MUTANT("M104") ? 0 : range.to_offset) + begin - offset);
+    }
+    take(rest.length, rest.block, rest.block_offset);
+  }
+  return out;
+}
+
+// Nothing: the file has none of these bytes any more.
+std::optional<FileRow> moved_row(const Tables& tables, FileRow row, const RangesByBlock& moved,
+                                 BlockId to, const placement::Policy& policy) {
+  if (const auto in_memory = moved.find(BlockId()); in_memory != moved.end()) {
+    const MovedRange& range = in_memory->second.begin()->second;
+    if (!has_inline_range(tables, row, range) || policy != row.policy) return std::nullopt;
+    row.content.clear();
+    row.extents = {{0, range.length, to, range.to_offset}};
+    return row;
+  }
+  std::vector<Extent> extents = redirected(row, moved, to);
+  if (extents == row.extents || extents.size() > limits::kFileBlocksMax) return std::nullopt;
+  row.extents = std::move(extents);
+  // Mutant M4104: a move makes a new version of the file.
+  if (MUTANT("M4104")) ++row.changes;
+  return row;
+}
+
+void store_moved(Tables& tables, const EntryContext& entry, FileHandle file, const FileRow& before,
+                 const FileRow& after, const RangesByBlock& moved, BlockId to) {
+  tables.put(file, after);
+  if (before.block_count() != after.block_count()) tables.update_links(file, after);
+  BlockTransfer transfer;
+  std::set<BlockId> left;
+  for (const Extent& extent : before.extents) {
+    if (moved.contains(extent.block)) left.insert(extent.block);
+    if (moved.contains(extent.block) || extent.block == to) transfer.had(file, {&extent, 1});
+  }
+  for (const Extent& extent : after.extents)
+    if (moved.contains(extent.block) || extent.block == to) transfer.has(file, {&extent, 1});
+  for (const BlockId block : left) note_moved(tables, block);
+  transfer.settle(tables, entry, Waste::kMoved);
+}
+
+}  // namespace
+
+uint64_t inline_fingerprint(FileHandle file, std::string_view content) {
+  return Digest().add(file.file.value).add(Sha256::of(content).view()).value();
+}
+
+// Without parity a block is less safe than the metadata. Users and their keys must be readable
+// while chunk servers are down.
+bool may_leave_memory(const Tables& tables, FileHandle file, const FileRow& row) {
+  return row.state == FileState::kPublished && row.is_inline() &&
+         row.content.size() >= limits::kMovedInlineBytesMin && row.policy.parity_shards() > 0 &&
+         row.posix.type == FileType::kRegular && row.posix.claims == 0 &&
+         top_name_above(tables, file.home) != kUsersDirectory.substr(1);
+}
+
+bool can_count_live_bytes(const Tables& tables, BlockId block, FileHandle file) {
+  return !countable_files(tables, block, file).empty();
+}
+
+bool count_live_bytes(Tables& tables, BlockId id, FileHandle file) {
+  const std::vector<FileHandle> files = countable_files(tables, id, file);
+  if (files.empty()) return false;
+  BlockRow row = *tables.block(id);
+  // Other files and versions may have the whole block, so its digest stays until bytes are moved.
+  if (!tables.has_admission()) forget_block(tables, row);
+  if (!row.shared) tables.put(id, file.file, {.home = file.home});
+  row.shared = true;
+  row.pack = true;
+  tables.put(id, row);
+  for (const FileHandle holder : files) note_packed(tables, holder, *tables.file(holder), id);
+  return true;
+}
+
+void note_cut_block(Tables& tables, BlockId block, FileHandle file) {
+  // Mutant M4100: the bytes that a truncation cuts off are never freed.
+  if (MUTANT("M4100") || tables.block(block)->pack) return;
+  if (tables.settings().settings.cluster_version < kAgingVersion ||
+      !count_live_bytes(tables, block, file))
+    tables.note_cut(block, file);
+}
+
+Result<InlineBytes> read_inline_bytes(const Tables& tables, const Asker* asker,
+                                      const InlineBytesQuery& query) {
+  TRY_VOID(check_rewriter(asker));
+  InlineBytes out;
+  for (const MovedRange& range : query.ranges) {
+    const auto row = tables.file(range.file);
+    out.contents.push_back(row && has_inline_range(tables, *row, range) ? row->content : "");
+  }
+  return out;
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const ReserveBlock& operation) {
+  TRY_VOID(check_rewriter(entry.asker));
+  const ClusterSettings& settings = tables.settings().settings;
+  if (operation.slot >= kSlots || operation.length == 0 || operation.length > settings.block_bytes)
+    return fail(Code::kInvalid, "slot {} cannot have a block of {} bytes", operation.slot,
+                operation.length);
+  const Slot slot(static_cast<uint16_t>(operation.slot));
+  const uint64_t seed = uint64_t{slot.value} << kCounterBits | tables.slot(slot).next_block;
+  if (!tables.has_blocks(slot, 1))
+    return fail(Code::kTooLarge, "slot {} has used up its block numbers", slot);
+  using enum placement::RoomUse;
+  TRY(nodes, place_rewritten(tables, {.policy = operation.policy,
+                                      .length = operation.length,
+                                      .needed = operation.policy.min_shards(),
+                                      .use = operation.frees ? kFreeing : kNewData,
+                                      .seed = seed}));
+  BlockRow block{.state = BlockState::kGarbage,
+                 .policy = operation.policy,
+                 .generation = Generation(1),
+                 .placement_version = kFirstPlacement,
+                 .length = operation.length,
+                 .shards = {}};
+  for (const NodeId node : nodes) block.shards.push_back({.node = node});
+  const BlockId id = tables.new_block(slot);
+  tables.put(id, block);
+  tables.put(slot, OutboxKind::kGarbage, id.value,
+             {entry.index, {}, Waste::kReserved, garbage_clock(tables).value_or(0)});
+  return ConversionBegun{.log = {},
+                         .policy = block.policy,
+                         .cell_bytes = settings.cell_bytes,
+                         .next = placed(id, block, 0)};
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const MoveBytes& operation) {
+  TRY_VOID(check_rewriter(entry.asker));
+  const BlockId id = operation.block;
+  TRY(target, filled_block(tables, operation));
+  std::map<FileHandle, RangesByBlock> files;
+  for (const MovedRange& range : operation.ranges) {
+    TRY(movable, may_move_into(tables, target, range));
+    if (movable && range.from != id) files[range.file][range.from][range.offset] = range;
+  }
+  StepTaken taken;
+  for (const auto& [file, moved] : files) {
+    const auto before = tables.file(file);
+    if (!before || !keeps_packed_bytes(tables, *before)) continue;
+    const auto after = moved_row(tables, *before, moved, id, target.policy);
+    if (!after) continue;
+    if (++taken.entries == 1 && tables.block(id)->is_garbage()) {
+      tables.erase_outbox(slot_of(id), OutboxKind::kGarbage, id.value);
+      tables.put(id, target);
+    }
+    store_moved(tables, entry, file, *before, *after, moved, id);
+  }
+  return taken;
+}
+
+Response apply(Tables& tables, const EntryContext&, const CountLiveBytes& operation) {
+  count_live_bytes(tables, operation.block, operation.file);
+  return Done{};
+}
+
+}  // namespace dogfs::metadata

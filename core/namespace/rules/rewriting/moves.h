@@ -1,0 +1,34 @@
+#pragma once
+// Moves: a chunk server copies live bytes into a new block, and a log entry points their files at
+// the copy. The bytes of a block never change, so a late or repeated move is skipped or right.
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/namespace/api/commands.h"
+#include "core/namespace/rules/entry_context.h"
+#include "core/namespace/store/schema.h"
+
+namespace dogfs::metadata {
+
+class Tables;
+
+uint64_t inline_fingerprint(FileHandle file, std::string_view content);
+// Whether the file's inline bytes may go into a block.
+bool may_leave_memory(const Tables& tables, FileHandle file, const FileRow& row);
+
+// From now on each file of the block says how many bytes it has there. `file` has the block, unless
+// that is shared. False, with nothing written: can_count_live_bytes() says no.
+bool count_live_bytes(Tables& tables, BlockId block, FileHandle file);
+bool can_count_live_bytes(const Tables& tables, BlockId block, FileHandle file);
+// After an operation has left the file a part of this block.
+void note_cut_block(Tables& tables, BlockId block, FileHandle file);
+
+Result<InlineBytes> read_inline_bytes(const Tables& tables, const Asker* asker,
+                                      const InlineBytesQuery& query);
+
+Response apply(Tables& tables, const EntryContext& entry, const ReserveBlock& operation);
+Response apply(Tables& tables, const EntryContext& entry, const MoveBytes& operation);
+Response apply(Tables& tables, const EntryContext& entry, const CountLiveBytes& operation);
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,95 @@
+#include "core/namespace/rules/rewriting/recoding.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutation.h"
+#include "core/namespace/rules/blocks/adoption.h"
+#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/store/recoded_generation.h"
+#include "core/namespace/store/tables.h"
+#include "core/placement/placement.h"
+#include "core/placement/room.h"
+
+namespace dogfs::metadata {
+namespace {
+
+uint32_t present_shards(const Tables& tables, const std::vector<ShardRow>& shards) {
+  return static_cast<uint32_t>(std::ranges::count_if(shards, [&](const ShardRow& shard) {
+    return shard.durable && server_is_there(tables, shard.node);
+  }));
+}
+
+}  // namespace
+
+Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards, uint32_t needed) {
+  const uint32_t present = present_shards(tables, shards);
+  if (present >= needed) return {};
+  return fail(Code::kPrecondition, "only {} new shards are stored; {} are needed", present, needed);
+}
+
+uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
+                           const placement::Policy& policy) {
+  // Mutant M4103: a rewrite settles for the shards that a put needs.
+  if (MUTANT("M4103")) return policy.min_shards();
+  const uint32_t present = present_shards(tables, block.shards);
+  const uint32_t margin = present - std::min(present, block.policy.data_shards());
+  return std::clamp(policy.data_shards() + margin, policy.min_shards(), policy.width());
+}
+
+// Work that frees nothing leaves the last room of a server to clients.
+Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteTarget& target) {
+  const uint64_t shard_bytes = target.length / target.policy.data_shards();
+  auto nodes = tables.strategy().choose(tables.map(), {.count = target.policy.width(),
+                                                       .exclude = {},
+                                                       .seed = target.seed,
+                                                       .shard_bytes = shard_bytes,
+                                                       .only_with_room = true,
+                                                       .use = target.use});
+  std::erase_if(nodes, [&](NodeId id) {
+    const placement::Node& node = *tables.map().find(id);
+    return target.use == placement::RoomUse::kNewData && node.capacity_bytes > 0 &&
+           placement::room_on(node, shard_bytes, target.use) != placement::Room::kAmple;
+  });
+  if (nodes.size() < target.needed)
+    return fail(Code::kUnavailable,
+                "{} needs {} live chunk servers with room, and has {}; start servers or free space",
+                target.policy.text(), target.needed, nodes.size());
+  nodes.resize(target.policy.width());
+  return nodes;
+}
+
+Result<std::vector<NodeId>> place_recoded(const Tables& tables, const BlockRow& block,
+                                          uint64_t seed) {
+  if (present_shards(tables, block.shards) < block.policy.data_shards())
+    return fail(Code::kUnavailable, "a block has too few shards to be read; see: dogfs fsck");
+  const placement::Policy policy = block.destined_policy();
+  return place_rewritten(tables, {.policy = policy,
+                                  .length = block.length,
+                                  .needed = shards_to_replace(tables, block, policy),
+                                  .use = room_use_of_recoding(block.policy, policy),
+                                  .seed = seed});
+}
+
+AppendRow& generations_of(BlockRow& block) {
+  if (block.append) return *block.append;
+  AppendRow& append = block.append.emplace();
+  append.target = block.policy;
+  append.target_cell_bytes = block.cell_bytes;
+  return append;
+}
+
+Result<> begin_recoding(Tables& tables, const BeginConversion& operation, BlockRow& block) {
+  const Slot slot = slot_of(operation.block);
+  if (!tables.has_blocks(slot, 1))
+    return fail(Code::kTooLarge, "slot {} has used up its block numbers", slot);
+  TRY(nodes, place_recoded(tables, block, operation.attempt));
+  AppendRow& append = generations_of(block);
+  give_up_next(tables, append);
+  append.next = {.generation = recoded_generation(tables.new_block(slot), block.destined_policy()),
+                 .attempt = operation.attempt,
+                 .nodes = std::move(nodes)};
+  return {};
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,41 @@
+#pragma once
+// Recoding: a sealed block gets another storage policy as its next generation. It keeps its id and
+// its bytes, so no file changes. Also the rule that all rewrites share: the new shards survive at
+// least as many losses as the old shards do now.
+
+#include <cstdint>
+#include <vector>
+
+#include "core/namespace/api/commands.h"
+#include "core/namespace/store/schema.h"
+#include "core/placement/reserve.h"
+
+namespace dogfs::metadata {
+
+class Tables;
+
+// The durable shards of `policy` that may replace the block.
+uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
+                           const placement::Policy& policy);
+// kPrecondition unless so many shards are durable on servers which are neither dead nor gone.
+Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards, uint32_t needed);
+
+struct RewriteTarget {
+  placement::Policy policy;
+  uint64_t length = 0;
+  uint32_t needed = 0;  // servers
+  placement::RoomUse use = placement::RoomUse::kNewData;
+  uint64_t seed = 0;
+};
+// A server for each shard, or 0. kUnavailable: too few are live and have room.
+Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteTarget& target);
+// The same for the next generation of a block; also kUnavailable if the block cannot be read.
+Result<std::vector<NodeId>> place_recoded(const Tables& tables, const BlockRow& block,
+                                          uint64_t seed);
+
+// Gives the row the AppendRow that holds its generations, unless it has one.
+AppendRow& generations_of(BlockRow& block);
+// For a BeginConversion of a block that is no log: gives the row its next generation.
+Result<> begin_recoding(Tables& tables, const BeginConversion& operation, BlockRow& block);
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,133 @@
+#include "core/namespace/store/rewrite_index.h"
+
+#include <algorithm>
+
+#include "core/base/limits.h"
+#include "core/namespace/store/stored_rows.h"
+
+namespace dogfs::metadata {
+
+// A long first extent waits until half as much has come behind it. So a byte of a slow log is
+// written a few times, and not again for every few lines.
+std::span<const Extent> tiny_run(std::span<const Extent> extents) {
+  constexpr uint64_t kAlwaysJoinedBytes = 32 * limits::kKiB;
+  const auto is_tiny = [](const Extent& extent) {
+    return extent.length > 0 && extent.length < limits::kTinyExtentBytes;
+  };
+  for (auto end = extents.begin(); end != extents.end();) {
+    auto begin = std::find_if(end, extents.end(), is_tiny);
+    uint64_t bytes = 0;
+    for (end = begin; end != extents.end() && is_tiny(*end); ++end) bytes += end->length;
+    for (; begin != end && begin->length > std::max(kAlwaysJoinedBytes, bytes / 3 * 2); ++begin)
+      bytes -= begin->length;
+    if (std::cmp_greater_equal(end - begin, limits::kJoinedExtentsMin)) return {begin, end};
+  }
+  return {};
+}
+
+bool RewriteIndex::contains(RewriteReason reason, uint64_t id) const {
+  if (reason != RewriteReason::kSparse) return queue(reason).contains({0, id});
+  const auto found = counted_.find(BlockId(id));
+  return found != counted_.end() && found->second.length > 0 &&
+         queue(reason).contains({found->second.live * 100 / found->second.length, id});
+}
+
+uint64_t RewriteIndex::live_bytes(BlockId block) const {
+  const auto found = counted_.find(block);
+  return found == counted_.end() ? 0 : found->second.live;
+}
+
+void RewriteIndex::note(RewriteReason reason, Key key, int sign, const Candidate& candidate) {
+  Queue& queue = queues_[std::to_underlying(reason)];
+  sign > 0 ? void(queue.insert_or_assign(key, candidate)) : void(queue.erase(key));
+}
+
+void RewriteIndex::note_cut(BlockId block, FileHandle file) {
+  note(RewriteReason::kCut, {0, block.value}, 1, {{}, file});
+}
+
+void RewriteIndex::account(const key::Parsed& key, std::string_view value, int sign, LogIndex now) {
+  if (key.tag == Tag::kFile)
+    return account_file({InodeId(key.id), key::file_of(key.tail)}, value, sign, now);
+  const BlockId block(key.id);
+  if (key.tag == Tag::kBlock) return account_block(block, value, sign, now);
+  const uint64_t bytes = key.tag == Tag::kReferrer ? must_decode<ReferrerRow>(value).bytes : 0;
+  if (bytes == 0) return;
+  Counted& counted = counted_[block];
+  count(block, counted, -1, now);
+  metadata::count(counted.live, sign, bytes);
+  count(block, counted, 1, now);
+}
+
+void RewriteIndex::account(InodeId directory, const DirectoryRow& row, int sign) {
+  if (!row.conversion) return;
+  sign > 0 ? void(conversions_.insert(directory)) : void(conversions_.erase(directory));
+}
+
+void RewriteIndex::account_block(BlockId block, std::string_view value, int sign, LogIndex now) {
+  const Key key{0, block.value};
+  if (!peek_pack_block(value) && !peek_recoding(value) && !queue(RewriteReason::kCut).contains(key))
+    return;
+  const auto row = must_decode<BlockRow>(value);
+  const bool sealed = row.state == BlockState::kSealed;
+  if (row.pack || !sealed) note(RewriteReason::kCut, key, -1, {});
+  if (sealed && !row.has_log() && (row.converts_to || row.stands_in_for))
+    note(row.stands_in_for ? RewriteReason::kStandIn : RewriteReason::kMarked, key, sign, {now});
+  if (!row.pack || !sealed) return;
+  Counted& counted = counted_[block];
+  count(block, counted, -1, now);
+  counted.length = sign > 0 ? row.length : 0;
+  counted.policy = row.policy;
+  counted.movable = row.compactable();
+  counted.has_digest = row.digest.has_value();
+  count(block, counted, 1, now);
+}
+
+// A block without live bytes is about to be garbage, or only snapshots hold it.
+void RewriteIndex::count(BlockId block, Counted& counted, int sign, LogIndex now) {
+  if (counted.live == 0 || counted.length == 0) {
+    if (sign > 0 && counted.live == counted.length) counted_.erase(block);
+    return;
+  }
+  const uint64_t dead = counted.length - std::min(counted.length, counted.live);
+  metadata::count(dead_bytes_, sign, dead);
+  metadata::count(dead_raw_bytes_, sign,
+                  dead * counted.policy.width() / counted.policy.data_shards());
+  const uint64_t percent = counted.live * 100 / counted.length;
+  const bool sparse = percent < limits::kScarceLivePercentMin;
+  if (!sparse || !counted.sparse_since) counted.sparse_since = sparse ? now : LogIndex();
+  if (!counted.movable) return;
+  if (sparse) note(RewriteReason::kSparse, {percent, block.value}, sign, {counted.sparse_since});
+  if (counted.length < limits::kTinyBlockBytes && !counted.has_digest)
+    note(RewriteReason::kTiny, {0, block.value}, sign, {now});
+}
+
+void RewriteIndex::account_file(FileHandle file, std::string_view value, int sign, LogIndex now) {
+  if (peek_file_state(value) != FileState::kPublished) return;
+  const Key key{0, file.file.value};
+  if (value.size() > limits::kMovedInlineBytesMin && peek_only_inline(value)) {
+    metadata::count(inline_bytes_, sign, value.size());
+    note(RewriteReason::kInline, key, sign, {now, file});
+  }
+  if (!peek_appended(value)) return;
+  if (sign > 0) {
+    const auto row = must_decode<FileRow>(value);
+    if (!row.pieces.empty() || tiny_run(row.extents).empty()) return;
+  }
+  note(RewriteReason::kSlowLog, key, sign, {now, file});
+}
+
+void RewriteIndex::find_cuts(const BTreeView& rows) {
+  for (auto at = rows.seek(""); at.valid(); at.next()) {
+    if (key::tag_of(at.key()) != Tag::kFile || !peek_changed(at.value())) continue;
+    const key::Parsed key = must_parse(at.key());
+    const auto row = must_decode<FileRow>(at.value());
+    for (const Extent& extent : row.extents) {
+      const auto block = rows.find(key::block(extent.block));
+      if (block && !peek_pack_block(*block) && extent.length < must_decode<BlockRow>(*block).length)
+        note_cut(extent.block, {InodeId(key.id), key::file_of(key.tail)});
+    }
+  }
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,89 @@
+#pragma once
+// RewriteIndex: the blocks and files that may be worth rewriting, and the live bytes of blocks.
+// Tables derives it from each row that comes or goes. No log entry depends on its queues.
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "core/namespace/store/btree.h"
+#include "core/namespace/store/schema.h"
+
+namespace dogfs::metadata {
+
+// In the order of their urgency.
+enum class RewriteReason : uint8_t {
+  kStandIn,  // replicas that stand in for erasure-coded shards
+  kSparse,   // a block with dead bytes
+  kCut,      // a cut block whose live bytes are not counted yet
+  kInline,   // a file whose bytes take memory
+  kMarked,   // a block that is to get another storage policy
+  kSlowLog,  // a file with many tiny append blocks
+  kTiny,     // a block of a pack that few bytes came to
+};
+inline constexpr size_t kRewriteReasons = 7;
+
+class RewriteIndex {
+ public:
+  struct Key {
+    uint64_t live_percent = 0;  // of kSparse, so that the best gain comes first
+    uint64_t id = 0;            // of the block or the file
+    auto operator<=>(const Key&) const = default;
+  };
+  struct Candidate {
+    LogIndex since;
+    FileHandle file = {};
+  };
+  using Queue = std::map<Key, Candidate>;
+
+  const Queue& queue(RewriteReason reason) const { return queues_[std::to_underlying(reason)]; }
+  bool contains(RewriteReason reason, uint64_t id) const;
+  // The directories whose trees are being converted.
+  const std::set<InodeId>& conversions() const { return conversions_; }
+
+  // Of a block with BlockRow::pack. Each file counts, so copies may have more than all its bytes.
+  uint64_t live_bytes(BlockId block) const;
+  // Of sealed blocks that files have a part of: the rest, and the rest with its parity or replicas.
+  uint64_t dead_bytes() const { return dead_bytes_; }
+  uint64_t dead_raw_bytes() const { return dead_raw_bytes_; }
+  // Of the rows in the queue kInline.
+  uint64_t inline_bytes() const { return inline_bytes_; }
+
+  // Sign 1 adds a row, -1 takes it away.
+  void account(const key::Parsed& key, std::string_view value, int sign, LogIndex now);
+  void account(InodeId directory, const DirectoryRow& row, int sign);
+  void note_cut(BlockId block, FileHandle file);
+  // After a restore: the files that were cut below cluster version 17.
+  void find_cuts(const BTreeView& rows);
+
+ private:
+  struct Counted {
+    uint64_t live = 0;
+    uint64_t length = 0;  // 0 unless it is sealed
+    LogIndex sparse_since;
+    placement::Policy policy;
+    bool movable = false;
+    bool has_digest = false;
+  };
+
+  void account_block(BlockId block, std::string_view value, int sign, LogIndex now);
+  void account_file(FileHandle file, std::string_view value, int sign, LogIndex now);
+  void count(BlockId block, Counted& counted, int sign, LogIndex now);
+  void note(RewriteReason reason, Key key, int sign, const Candidate& candidate);
+
+  std::array<Queue, kRewriteReasons> queues_;
+  std::map<BlockId, Counted> counted_;
+  std::set<InodeId> conversions_;
+  uint64_t dead_bytes_ = 0;
+  uint64_t dead_raw_bytes_ = 0;
+  uint64_t inline_bytes_ = 0;
+};
+
+// The first neighbouring extents that are worth joining; empty: none.
+std::span<const Extent> tiny_run(std::span<const Extent> extents);
+
+}  // namespace dogfs::metadata

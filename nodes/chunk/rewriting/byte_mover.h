@@ -1,0 +1,43 @@
+#pragma once
+// ByteMover: carries out one task that moves bytes. It gathers them in memory, stores them as a
+// new block, and tells the log which ranges that block has. Bytes that several files share are
+// stored once. A mover that fails or is killed leaves only garbage behind.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/proto/cluster_codec.h"
+#include "nodes/chunk/repair_pace.h"
+#include "nodes/chunk/rewriting/block_copier.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::nodes {
+
+class ByteMover {
+ public:
+  ByteMover(BlockCopier& copier, RepairPace& pace, proto::CompactionReport& report,
+            metadata::RewriteTask task);
+
+  Task<Result<void>> run();
+
+ private:
+  using Ranges = std::vector<metadata::MovedRange>;
+
+  Task<Result<void>> add_live_bytes(BlockId block);
+  Task<Result<void>> add_ranges(metadata::LocatedBlock block, Ranges ranges);
+  Task<Result<void>> add_inline(Ranges ranges);
+  Task<Result<void>> make_room(uint64_t bytes);
+  Task<Result<void>> store();
+  Task<Result<void>> commit(metadata::MoveBytes move, Ranges ranges);
+
+  BlockCopier& copier_;
+  RepairPace& pace_;
+  proto::CompactionReport& report_;
+  const metadata::RewriteTask task_;
+  Session session_;
+  std::string bytes_;  // of the next block
+  Ranges ranges_;      // that they are a copy of
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,61 @@
+#pragma once
+// Rewriter: the chunk server's side of the rewriter (core/namespace/rules/rewriting/README.md). It
+// recodes several blocks at a time at the pace of repair, and runs one move at a time at a pace of
+// its own. The leader hands a failed task out again. Owned by the chunk node, which runs run().
+
+#include <cstdint>
+#include <deque>
+#include <set>
+
+#include "core/base/limits.h"
+#include "core/env/event.h"
+#include "core/proto/cluster_codec.h"
+#include "nodes/chunk/repair_pace.h"
+#include "nodes/chunk/rewriting/block_copier.h"
+
+namespace dogfs::nodes {
+
+class HeartbeatTrigger;
+class Rebuilder;
+
+struct RewriterOptions {
+  uint64_t bytes_per_second = 8 * limits::kMiB;  // of moves
+};
+
+class Rewriter {
+ public:
+  struct Parts {
+    Env& env;
+    BlockCopier& copier;
+    Rebuilder& rebuilder;
+    const ClientActivity& clients;
+    HeartbeatTrigger& trigger;
+    RewriterOptions options;
+  };
+  explicit Rewriter(const Parts& parts);
+
+  Task<> run();
+  // Drops the task if too many wait.
+  void add(metadata::RewriteTask task);
+  // The ids of the tasks that wait or run.
+  const std::set<uint64_t>& unfinished() const { return unfinished_; }
+  proto::CompactionReport moved() const { return moved_; }
+
+ private:
+  using Lane = std::deque<metadata::RewriteTask>;
+
+  Task<> work_off(Lane& lane);
+  Task<Result<void>> perform(metadata::RewriteTask task);
+  Task<Result<void>> recode(BlockId id);
+  Task<Result<Buffer>> read_paced(BlockCopier::Read read, uint64_t offset, size_t length);
+
+  const Parts parts_;
+  RepairPace move_pace_;
+  Lane recodings_;
+  Lane moves_;
+  std::set<uint64_t> unfinished_;
+  Event changed_;
+  proto::CompactionReport moved_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,46 @@
+#pragma once
+// ConversionWalk: one pass over the files of a tree that this group names: with their noncurrent
+// versions, the files that went from there to the trash, and the files that only snapshots have.
+// It holds one name for each level, and may be continued after any change of the rows.
+
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/namespace/api/operations/rewriting.h"
+
+namespace dogfs::metadata {
+class Tables;
+}
+
+namespace dogfs::nodes {
+
+class ConversionWalk {
+ public:
+  ConversionWalk(const metadata::Tables& tables, InodeId top);
+
+  using Found = std::variant<std::monostate, metadata::FileStep, metadata::ConvertBlocks>;
+  // Looks at one more row, which may need no step.
+  Found next(const metadata::Tables& tables);
+  bool at_end() const { return levels_.empty() && !old_row_ && old_.blocks.empty(); }
+
+ private:
+  struct Level {
+    InodeId directory;
+    std::optional<placement::Policy> removed_from = {};
+    std::string from = {};
+  };
+
+  Found next_name(const metadata::Tables& tables);
+  void read_old_row(const metadata::Tables& tables);
+  std::optional<placement::Policy> policy_at(const metadata::Tables& tables, InodeId place) const;
+
+  InodeId top_;
+  InodeId trash_;
+  std::vector<Level> levels_;
+  std::optional<std::string> old_row_;  // the next key to look at
+  metadata::ConvertBlocks old_;         // the rest of the last old row
+};
+
+}  // namespace dogfs::nodes

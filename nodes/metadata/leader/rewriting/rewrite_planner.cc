@@ -1,0 +1,266 @@
+#include "nodes/metadata/leader/rewriting/rewrite_planner.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "core/base/limits.h"
+#include "core/base/mutation.h"
+#include "core/namespace/partition/alone.h"
+#include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/rewriting/moves.h"
+#include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/rules/tree/layouts.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::nodes {
+namespace {
+
+using metadata::RewriteReason;
+
+constexpr Duration kPauseForEachCandidate = 2ms;
+constexpr Duration kRewriteRestMin = 500ms;
+constexpr Duration kRewriteRestMax = 30s;
+constexpr uint64_t kInlineTaskBytesMax = 4 * limits::kMiB;
+constexpr size_t kJoinedExtentsMax = 128;
+
+uint64_t moved_block_bytes(const metadata::Tables& tables) {
+  return std::min(limits::kMovedBlockBytesMax, tables.settings().settings.block_bytes);
+}
+
+// The length of a block whose shards take half of the room that is left for them.
+uint64_t bytes_with_room(const metadata::Tables& tables, const placement::Policy& policy) {
+  std::vector<uint64_t> free;
+  for (const auto& [id, node] : tables.map().nodes())
+    if (node.kind == placement::NodeKind::kChunk && node.state == placement::NodeState::kLive &&
+        node.capacity_bytes > 0)
+      free.push_back(node.free_bytes());
+  if (free.size() < policy.width()) return UINT64_MAX;
+  const auto last = free.begin() + policy.width() - 1;
+  std::ranges::nth_element(free, last, std::greater());
+  return *last / 2 * policy.data_shards();
+}
+
+// Nothing: the new block could not be placed now.
+std::optional<PlannedRewrite> planned_move(const metadata::Tables& tables, RewriteReason reason,
+                                           uint64_t id, metadata::RewriteTarget target) {
+  const bool frees = reason == RewriteReason::kSparse;
+  if (frees) target.use = placement::RoomUse::kFreeing;
+  if (!metadata::place_rewritten(tables, target)) return std::nullopt;
+  return PlannedRewrite{.reason = reason,
+                        .task = {.target = {slot_of(BlockId(id)).value, target.policy,
+                                            moved_block_bytes(tables), frees}},
+                        .sources = {id},
+                        .bytes = target.length};
+}
+
+// A guess from the block's first file.
+bool would_stay_for_snapshots(const metadata::Tables& tables, BlockId block) {
+  if (!tables.snapshots().any()) return false;
+  const auto file = tables.first_referrer(block, {});
+  if (!file || !tables.owns(file->file) || tables.snapshots().named_blocks.contains(block))
+    return true;
+  const auto above = metadata::directories_from(tables, tables.directory_of_file(*file));
+  return tables.would_keep(*file) &&
+         std::ranges::any_of(tables.snapshots().records, [&](const auto& record) {
+           return std::ranges::count(above, record.second.directory) > 0;
+         });
+}
+
+std::optional<PlannedRewrite> planned_emptying(const metadata::Tables& tables, RewriteReason reason,
+                                               BlockId id) {
+  const metadata::BlockRow block = *tables.block(id);
+  const uint64_t live = std::min(block.length, tables.rewrites().live_bytes(id));
+  if (live * 100 >= block.length * limits::kHeldLivePercentMin &&
+      would_stay_for_snapshots(tables, id))
+    return std::nullopt;
+  const placement::Policy policy = block.destined_policy();
+  auto planned = planned_move(tables, reason, id.value,
+                              {policy, live, metadata::shards_to_replace(tables, block, policy)});
+  if (planned) planned->task.emptied = {id};
+  return planned;
+}
+
+std::optional<PlannedRewrite> planned_eviction(const metadata::Tables& tables,
+                                               metadata::FileHandle file) {
+  const metadata::FileRow row = *tables.file(file);
+  if (!metadata::may_leave_memory(tables, file, row)) return std::nullopt;
+  auto planned = planned_move(tables, RewriteReason::kInline, file.file.value,
+                              {row.policy, row.content.size(), row.policy.width()});
+  if (planned)
+    planned->task.ranges = {{.file = file,
+                             .length = row.content.size(),
+                             .fingerprint = metadata::inline_fingerprint(file, row.content)}};
+  return planned;
+}
+
+// A block keeps its logs for a while, which tell the next primary the last records.
+std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
+                                           metadata::FileHandle file) {
+  metadata::FileRow row = *tables.file(file);
+  const uint64_t most = std::min(moved_block_bytes(tables), metadata::block_bytes_of(tables, row));
+  std::set<BlockId> seen;
+  for (metadata::Extent& extent : row.extents)
+    if (extent.length > most / limits::kJoinedExtentsMin ||
+        !tables.owns_slot(slot_of(extent.block)) || tables.appends().contains(extent.block) ||
+        tables.formers().contains(extent.block) || !seen.insert(extent.block).second)
+      extent.length = 0;
+  std::vector<metadata::MovedRange> ranges;
+  std::vector<metadata::BlockRow> blocks;
+  metadata::RewriteTarget target{.policy = row.policy};
+  for (const metadata::Extent& extent : metadata::tiny_run(row.extents)) {
+    if (target.length + extent.length > most || ranges.size() == kJoinedExtentsMax) break;
+    const placement::Policy policy =
+        blocks.emplace_back(*tables.block(extent.block)).destined_policy();
+    if (target.policy.is_weaker_than(policy)) target.policy = policy;
+    target.length += extent.length;
+    ranges.push_back({file, extent.block, extent.block_offset, extent.length});
+  }
+  if (ranges.empty()) return std::nullopt;
+  for (const metadata::BlockRow& block : blocks)
+    target.needed =
+        std::max(target.needed, metadata::shards_to_replace(tables, block, target.policy));
+  auto planned = planned_move(tables, RewriteReason::kSlowLog, file.file.value, target);
+  if (planned) planned->task.ranges = std::move(ranges);
+  return planned;
+}
+
+bool is_worth_a_round(RewriteReason reason, const RewritePlanner::Moment& moment) {
+  const metadata::RewriteIndex& index = moment.tables.rewrites();
+  if (reason == RewriteReason::kInline)
+    return moment.cold && index.inline_bytes() >= moment.inline_batch_bytes;
+  if (reason == RewriteReason::kTiny)
+    return moment.settled && index.queue(reason).size() >= limits::kJoinedBlocksMin;
+  return reason != RewriteReason::kSparse || moment.settled;
+}
+
+}  // namespace
+
+// A block may be both sparse and tiny.
+RewritePlanner::Source RewritePlanner::source_of(Reason reason, uint64_t id) {
+  return {reason == Reason::kTiny ? Reason::kSparse : reason, id};
+}
+
+void RewritePlanner::plan(Reason reason, const Moment& moment, metadata::RowBudget& budget,
+                          const Plan& plan) {
+  for (; budget.left() && forgotten_.has_due(moment.now); budget.spend())
+    rests_.erase(*forgotten_.take_due(moment.now));
+  Round& round = rounds_[std::to_underlying(reason)];
+  if (!round.after && (moment.now < round.next || !is_worth_a_round(reason, moment))) return;
+  const uint64_t live_percent_min =
+      moment.scarce ? limits::kScarceLivePercentMin : limits::kPackLivePercentMin;
+  const metadata::RewriteIndex::Queue& queue = moment.tables.rewrites().queue(reason);
+  for (auto at = round.after ? queue.upper_bound(*round.after) : queue.begin();
+       at != queue.end() && at->first.live_percent < live_percent_min; ++at) {
+    if (!budget.left() || plan.tasks.size() >= plan.tasks_max) return;
+    budget.spend();
+    round.after = at->first;
+    const Source source = source_of(reason, at->first.id);
+    if (busy_.contains(source)) continue;
+    const auto rest = rests_.find(source);
+    if ((rest == rests_.end() || rest->second.until <= moment.now) &&
+        moment.tables.owns_slot(slot_of(BlockId(at->first.id))))
+      consider(reason, at->first.id, at->second, moment, plan);
+    round.visited += busy_.contains(source) ? 0 : 1;
+  }
+  end_round(reason, moment, plan);
+}
+
+void RewritePlanner::consider(Reason reason, uint64_t id,
+                              const metadata::RewriteIndex::Candidate& candidate,
+                              const Moment& moment, const Plan& plan) {
+  const metadata::Tables& tables = moment.tables;
+  const BlockId block(id);
+  std::optional<PlannedRewrite> part;
+  switch (reason) {
+    case Reason::kStandIn:
+    case Reason::kMarked: {
+      const metadata::BlockRow row = *tables.block(block);
+      if (row.unchecked_from)
+        plan.operations.emplace_back(metadata::CheckDemands{block});
+      else if (metadata::place_recoded(tables, row, id))
+        hand_over({reason, {.recode = block}, {id}, row.length}, plan);
+      return;
+    }
+    case Reason::kCut: {
+      bool countable = true;
+      metadata::read_alone(tables, [&] {
+        countable = metadata::can_count_live_bytes(tables, block, candidate.file);
+      });
+      if (countable) plan.operations.emplace_back(metadata::CountLiveBytes{block, candidate.file});
+      return ended({.reason = reason, .sources = {id}}, tables, moment.now);
+    }
+    case Reason::kSlowLog:
+      // Mutant M4105: the blocks of a slow log are never joined.
+      if (auto join = planned_join(tables, candidate.file); join && !MUTANT("M4105"))
+        hand_over(*std::move(join), plan);
+      return;
+    case Reason::kInline:
+      if (candidate.since <= moment.cold) part = planned_eviction(tables, candidate.file);
+      break;
+    case Reason::kSparse:
+    case Reason::kTiny:
+      if (candidate.since <= moment.settled) part = planned_emptying(tables, reason, block);
+      break;
+  }
+  if (part) gather(*std::move(part), moment, plan);
+}
+
+void RewritePlanner::gather(PlannedRewrite part, const Moment& moment, const Plan& plan) {
+  busy_.insert(source_of(part.reason, part.sources.front()));
+  const metadata::ReserveBlock target = part.task.target;
+  const uint64_t room = bytes_with_room(moment.tables, target.policy);
+  part.takes_last_room = room < 4 * target.length;
+  auto& gathered = rounds_[std::to_underlying(part.reason)].gathered;
+  const auto [known, is_new] = gathered.try_emplace(target.policy.code(), part);
+  if (is_new) return;
+  PlannedRewrite& batch = known->second;
+  const uint64_t most = part.reason == Reason::kInline ? kInlineTaskBytesMax : UINT64_MAX;
+  if (batch.bytes + part.bytes > std::min({target.length, room, most}) ||
+      batch.task.emptied.size() == limits::kSourcesPerRewrite ||
+      batch.task.ranges.size() == limits::kRangesPerRewrite)
+    return hand_over(std::exchange(batch, std::move(part)), plan);
+  batch.bytes += part.bytes;
+  batch.sources.push_back(part.sources.front());
+  for (const BlockId block : part.task.emptied) batch.task.emptied.push_back(block);
+  for (const metadata::MovedRange& range : part.task.ranges) batch.task.ranges.push_back(range);
+}
+
+// A few inline files or tiny blocks would only make another tiny block.
+void RewritePlanner::end_round(Reason reason, const Moment& moment, const Plan& plan) {
+  Round& round = rounds_[std::to_underlying(reason)];
+  for (auto& [policy, batch] : round.gathered) {
+    if ((reason == Reason::kInline && batch.bytes < moment.inline_batch_bytes) ||
+        (reason == Reason::kTiny && batch.sources.size() < limits::kJoinedBlocksMin))
+      for (const uint64_t id : batch.sources) busy_.erase(source_of(reason, id));
+    else
+      hand_over(std::move(batch), plan);
+  }
+  const Duration pause = std::min<Duration>(round.visited * kPauseForEachCandidate, 10min);
+  round = {};
+  round.next = moment.now + pause;
+}
+
+void RewritePlanner::hand_over(PlannedRewrite rewrite, const Plan& plan) {
+  // On full disks a batch may hold a single tiny block, which a move would leave as it is.
+  if (rewrite.reason == Reason::kTiny && rewrite.sources.size() == 1) {
+    busy_.erase(source_of(rewrite.reason, rewrite.sources.front()));
+    return;
+  }
+  for (const uint64_t id : rewrite.sources) busy_.insert(source_of(rewrite.reason, id));
+  plan.tasks.push_back(std::move(rewrite));
+}
+
+void RewritePlanner::ended(const PlannedRewrite& rewrite, const metadata::Tables& tables,
+                           Instant now) {
+  for (const uint64_t id : rewrite.sources) {
+    const Source source = source_of(rewrite.reason, id);
+    busy_.erase(source);
+    if (!tables.rewrites().contains(rewrite.reason, id)) continue;
+    Rest& rest = rests_[source];
+    rest.length = std::clamp(2 * rest.length, kRewriteRestMin, kRewriteRestMax);
+    rest.until = now + rest.length;
+    forgotten_.set(source, rest.until + kRewriteRestMax);
+  }
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,86 @@
+#pragma once
+// RewritePlanner: turns the queues of the RewriteIndex into tasks. It goes through each queue in
+// rounds, and gathers sources of one storage policy into one task. A long round is followed by a
+// long pause, so candidates that must wait cost little however many they are. It waits for nothing;
+// Rewrites owns it for one term.
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/namespace/api/commands.h"
+#include "core/namespace/store/rewrite_index.h"
+#include "core/namespace/store/row_budget.h"
+#include "nodes/metadata/leader/due_queue.h"
+
+namespace dogfs::metadata {
+class Tables;
+}
+
+namespace dogfs::nodes {
+
+struct PlannedRewrite {
+  metadata::RewriteReason reason = metadata::RewriteReason::kSparse;
+  metadata::RewriteTask task = {};
+  std::vector<uint64_t> sources = {};  // ids of blocks or files
+  uint64_t bytes = 0;
+  bool takes_last_room = false;  // no other move may run beside it
+};
+
+class RewritePlanner {
+ public:
+  struct Moment {
+    const metadata::Tables& tables;
+    Instant now;
+    // Blocks and inline files have waited long enough if they are from these entries or earlier.
+    std::optional<LogIndex> settled;
+    std::optional<LogIndex> cold;
+    uint64_t inline_batch_bytes = 0;
+    bool scarce = false;  // some chunk server is short of space
+  };
+  struct Plan {
+    std::deque<PlannedRewrite>& tasks;
+    size_t tasks_max = 0;
+    std::vector<metadata::Operation>& operations;  // for the leader to propose
+  };
+
+  // Goes on with the round of one queue.
+  void plan(metadata::RewriteReason reason, const Moment& moment, metadata::RowBudget& budget,
+            const Plan& plan);
+  // A task has ended. Its sources that are still in their queue rest, longer after each attempt.
+  void ended(const PlannedRewrite& rewrite, const metadata::Tables& tables, Instant now);
+
+ private:
+  using Reason = metadata::RewriteReason;
+  using Source = std::pair<Reason, uint64_t>;
+  struct Round {
+    std::optional<metadata::RewriteIndex::Key> after;
+    std::map<uint16_t, PlannedRewrite> gathered;  // by storage policy
+    int64_t visited = 0;
+    Instant next{};
+  };
+
+  static Source source_of(Reason reason, uint64_t id);
+  void consider(Reason reason, uint64_t id, const metadata::RewriteIndex::Candidate& candidate,
+                const Moment& moment, const Plan& plan);
+  void gather(PlannedRewrite part, const Moment& moment, const Plan& plan);
+  void end_round(Reason reason, const Moment& moment, const Plan& plan);
+  void hand_over(PlannedRewrite rewrite, const Plan& plan);
+
+  std::array<Round, metadata::kRewriteReasons> rounds_;
+  std::set<Source> busy_;
+  struct Rest {
+    Instant until{};
+    Duration length{};
+  };
+  std::map<Source, Rest> rests_;
+  DueQueue<Source> forgotten_;  // when each rest is
+};
+
+}  // namespace dogfs::nodes

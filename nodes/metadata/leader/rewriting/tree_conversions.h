@@ -1,0 +1,54 @@
+#pragma once
+// TreeConversions: marks the blocks of the trees that are being converted; Rewrites has them
+// recoded. It passes over a tree again and again, until a pass finds nothing to change and nothing
+// to wait for. A new leader begins with the first pass, which only reads the finished files.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "nodes/metadata/leader/leader_loop.h"
+#include "nodes/metadata/leader/rewriting/conversion_walk.h"
+
+namespace dogfs::nodes {
+
+class TreeConversionsTerm {
+ protected:
+  struct Job {
+    uint64_t serial = 0;
+    // Puts from before the conversion may still bring blocks of the old storage policy.
+    std::vector<metadata::FileHandle> uploads;
+    std::optional<metadata::FileHandle> uploads_after = metadata::FileHandle();
+    std::optional<ConversionWalk> walk;
+    ConversionWalk::Found step;  // that comes before the next of the walk
+    uint32_t passes = 0;
+    uint64_t visited = 0;
+    bool unfinished = false;  // this pass has changed a row, or met a marked block
+    bool failed = false;
+    bool awaits_blocks = false;
+    Instant next_pass{};
+  };
+  std::map<InodeId, Job> jobs_;
+};
+
+class TreeConversions final : public LeaderLoopWith<TreeConversionsTerm> {
+ public:
+  TreeConversions(Env& env, MetadataGroup& group) : LeaderLoopWith(env, group) {}
+
+ private:
+  struct Proposal {
+    metadata::Operation operation;
+    bool is_of_step = false;  // its answer tells how Job::step goes on
+  };
+
+  Task<> turn(Term term) override;
+  Duration pause() const override { return jobs_.empty() ? 1000ms : 200ms; }
+  Task<> advance(InodeId top, Job& job);
+  bool begin_pass(InodeId top, Job& job, metadata::RowBudget& budget);
+  std::optional<Proposal> gather(Job& job, metadata::RowBudget& budget);
+  static void follow(Job& job, const metadata::FileProgress& progress);
+  Task<> end_pass(InodeId top, Job& job);
+};
+
+}  // namespace dogfs::nodes
