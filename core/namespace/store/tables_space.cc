@@ -65,6 +65,8 @@ SpaceCounts Tables::space() const {
   // Mutant M4204: noncurrent versions count as live data.
   if (!MUTANT("M4204")) counts.version_bytes = all.version_bytes - trash.version_bytes;
   counts.trash_bytes = trash.bytes;
+  counts.dead_bytes = rewrites().dead_bytes();
+  counts.snapshot_bytes = counters_.held_bytes;
   counts.removed_bytes += space_.named_bytes - all.bytes;
   return counts;
 }

@@ -7,6 +7,8 @@
 #include "core/namespace/api/objects/labels.h"
 #include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/session.h"
 #include "sim/check/content.h"
 
 namespace dogfs::sim {
@@ -127,6 +129,8 @@ Task<> AgedFiles::convert(placement::Policy policy) {
   change.path = kAgedDirectory;
   change.layout.policy = policy;
   while (!co_await client_.set_layout(change)) co_await env_.sleep(kAgedRetryPause);
+  while (!co_await client_.put_parts().session.execute(metadata::ConvertTree{kAgedDirectory}))
+    co_await env_.sleep(kAgedRetryPause);
   converted_to_ = policy;
 }
 
