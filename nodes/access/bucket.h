@@ -32,6 +32,10 @@ struct Bucket {
   // Names the key that is in force, which a native command may have changed since the S3 document
   // was stored.
   s3::BucketEncryption encryption;
+  // Not 0: requests read this tree snapshot of the bucket. The settings are today's, unless the
+  // bucket was removed since.
+  uint64_t snapshot = 0;
+  bool is_removed = false;
 
   // An extended attribute, such as a document of S3; empty: there is none.
   std::string label(std::string_view label_name) const;

@@ -165,6 +165,8 @@ AccessVerdict ask_acls(const AccessQuestion& question) {
     return {.outcome = Outcome::kNeedsObject};
   if (of_object && question.object == ObjectState::kFound) {
     const s3::Acl acl = bucket.acl_of(*question.labels);
+    if (bucket.snapshot != 0 && (acl.owner != bucket.owner || !owns(question.caller, acl.owner)))
+      return {};
     if (owns(question.caller, acl.owner)) return allowed_as(Ground::kObjectOwner);
     if (grants(question, acl, rule.permission)) return allowed_as(Ground::kObjectAcl);
     return {};
@@ -182,6 +184,10 @@ AccessVerdict ask_acls(const AccessQuestion& question) {
 
 AccessVerdict decide_in_bucket(const AccessQuestion& question) {
   const s3::PolicyQuestion asked = policy_question(question);
+  if (question.bucket->snapshot != 0 &&
+      (question.bucket->is_removed || question.caller.anonymous() ||
+       (!question.key.empty() && needs_object_tags(question, asked))))
+    return {};
   if (!question.key.empty() && question.object == ObjectState::kNotLookedUp &&
       needs_object_tags(question, asked))
     return {.outcome = Outcome::kNeedsObject};

@@ -9,6 +9,9 @@
 //   4. A Deny in the bucket policy denies.
 //   5. An Allow in any of these policies allows.
 //   6. Ownership or an ACL allows (core/s3/policy/policy_actions.h says whose).
+//
+// In a tree snapshot the old ACL and the old tags of an object allow nothing. Anonymous callers are
+// denied there, and so is every user if the bucket was removed.
 
 #include <cstdint>
 #include <optional>

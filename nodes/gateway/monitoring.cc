@@ -6,6 +6,7 @@
 #include "core/namespace/api/stand_ins.h"
 #include "core/rpc/telemetry_calls.h"
 #include "core/s3/checksums/digest.h"
+#include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/gateway/objects/errors.h"
 #include "nodes/health/cluster_metrics.h"
 
@@ -103,7 +104,8 @@ Task<Result<std::string>> Monitoring::answer_to(HttpExchange& exchange) {
 }
 
 Task<Result<ClusterStatus>> Monitoring::status() {
-  auto status = co_await within(parts_.env, kProbeLimit, parts_.client.cluster_status());
+  auto status =
+      co_await within(parts_.env, kProbeLimit, procedures::status_with_schedules(parts_.client));
   map_due_ = parts_.env.now() + kMapCountsFor;
   if (!status) co_return fail(Code::kUnavailable, "no metadata leader answers");
   map_ = status->map;

@@ -5,6 +5,7 @@
 #include "nodes/health/groups.h"
 #include "nodes/health/health.h"
 #include "nodes/health/master_key.h"
+#include "nodes/health/schedules.h"
 #include "nodes/health/slow.h"
 #include "nodes/health/space_ledger.h"
 
@@ -71,6 +72,7 @@ void describe_cluster(const GroupView& group, const ClusterStatus& status, Metri
               status.counters.garbage_bytes);
   describe_space(space_ledger(status), metrics);
   describe_groups(group, metrics);
+  describe_schedules(status, metrics);
   describe_master_key(group, metrics);
   describe_repair(group.repair, metrics);
   for (const auto& server : group.disks)

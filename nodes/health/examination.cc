@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/env/deadline.h"
+#include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/health/server_probe.h"
 
 namespace dogfs::nodes {
@@ -42,7 +43,7 @@ Task<Result<GroupView>> examine_metadata(Env& env, Client& client, GroupAdmin& a
 Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin) {
   CO_TRY(before, co_await client.cluster_status());
   const Probed probed = co_await probe_chunk_servers(env, admin.connections(), before.map);
-  CO_TRY(status, co_await client.cluster_status());
+  CO_TRY(status, co_await procedures::status_with_schedules(client));
   CO_TRY(group, co_await admin.view());
   if (group.master_keys.needed != 0) co_await probe_master_keys(env, admin, group);
   co_await ask_earlier_leader(env, client, group);

@@ -18,6 +18,7 @@
 #include "nodes/health/master_key.h"
 #include "nodes/health/memory.h"
 #include "nodes/health/overload.h"
+#include "nodes/health/schedules.h"
 #include "nodes/health/slow.h"
 #include "nodes/health/space_ledger.h"
 #include "nodes/health/summary.h"
@@ -429,6 +430,7 @@ Findings findings(const GroupView& group, const ClusterStatus& status) {
   judge_zones(group, status, out);
   judge_puts(status, out);
   judge_stand_ins(status, out);
+  for (Finding& finding : schedule_findings(status)) out.push_back(std::move(finding));
   Findings errors_first;
   for (const bool error : {true, false})
     for (const Finding& finding : out)
@@ -458,6 +460,8 @@ json status_json(const GroupView& group, const ClusterStatus& status) {
           {"groups", std::max<size_t>(group.groups.size(), 1)},
           {"files", counters.files},
           {"directories", counters.directories},
+          {"snapshot_held_bytes", counters.held_bytes},
+          {"snapshot_metadata_bytes", counters.old_row_bytes},
           {"file_bytes", status.file_bytes},
           {"space", space_json(space_ledger(status))},
           {"blocks", counters.blocks},

@@ -65,7 +65,8 @@ Task<Result<void>> FileSystem::attach() {
       co_return fail(Code::kPrecondition, "{} is a file; mount a directory", metadata::shown(path));
     id = directory.id;
   }
-  auto enabled = co_await session.execute(metadata::EnableMounts{});
+  Result<nodes::Session::At<metadata::Reply>> enabled;
+  if (!shows_snapshot()) enabled = co_await session.execute(metadata::EnableMounts{});
   if (!enabled && enabled.error().is(Code::kUnsupported))
     co_return fail(Code::kUnsupported,
                    "mounts need cluster version 15; when all servers run a build that knows it: "
@@ -91,6 +92,8 @@ Task<Result<void>> FileSystem::attach() {
   co_return Result<void>();
 }
 
+bool FileSystem::shows_snapshot() const { return parts_.puts.session.snapshot() != 0; }
+
 Task<> FileSystem::run() {
   return nursery(parts_.env, [this](Nursery& background) { return run_in(background); });
 }
@@ -100,6 +103,7 @@ Task<> FileSystem::run_in(Nursery& background) {
     Nursery*& background;
     ~Leave() { background = nullptr; }
   } const leave{parts_.background = &background};
+  while (shows_snapshot()) co_await parts_.env.sleep(kEndlessWait);
   background.spawn(registration_.run());
   co_await claims_.run();
 }

@@ -41,6 +41,8 @@ class FileSystem {
   bool needs_kernel_checks() const { return !parts_.is_users(); }
   // After attach(): the id of the mounted directory.
   InodeId directory_id() const { return (*parts_.inodes.held(kRootNode))->file.file; }
+  // Its client reads a tree snapshot. Such a mount writes no log entry.
+  bool shows_snapshot() const;
   // Commits in the background, and renews claims. Ends only by cancellation.
   Task<> run();
   // Commits all changes and ends all claims. False: some changes were lost.

@@ -109,7 +109,7 @@ BlockingClient::BlockingClient(std::string_view metadata_servers)
 BlockingClient::~BlockingClient() = default;
 
 BlockingClient::File BlockingClient::open(const std::string& path, bool hold) {
-  const Reply opened = worker_->call(requests::open(path, hold, ""));
+  const Reply opened = worker_->call(requests::open(path, hold, "", snapshot_));
   return {std::make_shared<Handle>(worker_, opened.number), opened.entries.front().bytes};
 }
 
@@ -119,7 +119,7 @@ BlockingClient::Writer BlockingClient::create(const std::string& path) {
 
 BlockingClient::Writer BlockingClient::create(const std::string& path,
                                               const WriteOptions& options) {
-  const Reply created = worker_->call(requests::create(path, options));
+  const Reply created = writer().call(requests::create(path, options));
   return Writer(std::make_shared<Handle>(worker_, created.number));
 }
 
@@ -129,27 +129,27 @@ void BlockingClient::put(const std::string& path, std::string_view bytes) {
 
 void BlockingClient::put(const std::string& path, std::string_view bytes,
                          const WriteOptions& options) {
-  worker_->call(requests::put(path, bytes, options));
+  writer().call(requests::put(path, bytes, options));
 }
 
 void BlockingClient::put(const std::string& path, std::istream& bytes) {
   StreamSource source(*worker_, bytes);
-  worker_->call(requests::put(path, source, {}));
+  writer().call(requests::put(path, source, {}));
 }
 
 std::string BlockingClient::get(const std::string& path, uint64_t offset, uint64_t length) {
   nodes::MemorySink sink;
-  worker_->call(requests::get(path, {.offset = offset, .length = length}, "", &sink));
+  worker_->call(requests::get(path, {.offset = offset, .length = length}, "", &sink, snapshot_));
   return std::move(sink.bytes);
 }
 
 void BlockingClient::get(const std::string& path, std::ostream& bytes) {
   StreamSink sink(*worker_, bytes);
-  worker_->call(requests::get(path, {}, "", &sink));
+  worker_->call(requests::get(path, {}, "", &sink, snapshot_));
 }
 
 uint64_t BlockingClient::append(const std::string& path, std::string_view record) {
-  return worker_->call(requests::append(path, record)).number;
+  return writer().call(requests::append(path, record)).number;
 }
 
 std::vector<BlockingClient::Entry> BlockingClient::list(const std::string& path) {
@@ -162,7 +162,7 @@ std::vector<BlockingClient::Entry> BlockingClient::list_page(const std::string& 
   std::vector<Entry> entries;
   for (bool more = true; more && entries.size() < count;) {
     Reply page = worker_->call(requests::list(path, entries.empty() ? after : entries.back().name,
-                                              count - entries.size()));
+                                              count - entries.size(), snapshot_));
     more = page.number != 0 && !page.entries.empty();
     for (FileFacts& facts : page.entries) entries.push_back(entry_of(std::move(facts)));
   }
@@ -170,11 +170,11 @@ std::vector<BlockingClient::Entry> BlockingClient::list_page(const std::string& 
 }
 
 BlockingClient::Entry BlockingClient::stat(const std::string& path) {
-  return entry_of(std::move(worker_->call(requests::stat(path)).entries.front()));
+  return entry_of(std::move(worker_->call(requests::stat(path, snapshot_)).entries.front()));
 }
 
 std::string BlockingClient::version(const std::string& path) {
-  FileFacts facts = std::move(worker_->call(requests::stat(path)).entries.front());
+  FileFacts facts = std::move(worker_->call(requests::stat(path, snapshot_)).entries.front());
   if (facts.directory)
     throw Failure(Code::kPrecondition, fmt::format("{:?} is a directory, not a file", path),
                   Reason::kIsDirectory);
@@ -192,7 +192,7 @@ bool BlockingClient::exists(const std::string& path) {
 }
 
 void BlockingClient::make_directory(const std::string& path) {
-  worker_->call(requests::make_directory(path, true));
+  writer().call(requests::make_directory(path, true));
 }
 
 void BlockingClient::rename(const std::string& from, const std::string& to) {
@@ -200,7 +200,7 @@ void BlockingClient::rename(const std::string& from, const std::string& to) {
 }
 
 std::string BlockingClient::rename_with_warning(const std::string& from, const std::string& to) {
-  return worker_->call(requests::rename(from, to, {})).text;
+  return writer().call(requests::rename(from, to, {})).text;
 }
 
 void BlockingClient::copy(const std::string& from, const std::string& to) {
@@ -209,17 +209,44 @@ void BlockingClient::copy(const std::string& from, const std::string& to) {
 
 void BlockingClient::copy(const std::string& from, const std::string& to,
                           const WriteOptions& options) {
-  worker_->call(requests::copy(from, to, options));
+  writer().call(requests::copy(from, to, options));
 }
 
 void BlockingClient::remove(const std::string& path, bool recursive) {
-  worker_->call(requests::remove(path, recursive, ""));
+  writer().call(requests::remove(path, recursive, ""));
 }
 
 void BlockingClient::remove_version(const std::string& path, const std::string& version) {
   if (version.empty())
     throw Failure(Code::kInvalid, "the version is empty; take it from BlockingClient::version()");
-  worker_->call(requests::remove(path, false, version));
+  writer().call(requests::remove(path, false, version));
+}
+
+BlockingClient::Worker& BlockingClient::writer() const {
+  if (snapshot_.empty()) return *worker_;
+  throw Failure(Code::kDenied, fmt::format("the snapshot {:?} is read-only", snapshot_));
+}
+
+std::string BlockingClient::create_snapshot(const std::string& path, const std::string& name) {
+  return writer().call(requests::create_snapshot(path, name)).text;
+}
+
+void BlockingClient::delete_snapshot(const std::string& path, const std::string& name) {
+  writer().call(requests::delete_snapshot(path, name));
+}
+
+std::vector<BlockingClient::Snapshot> BlockingClient::snapshots(const std::string& path) {
+  const Reply listed = worker_->call(requests::list_snapshots(path));
+  std::vector<Snapshot> out;
+  out.reserve(listed.entries.size());
+  for (const FileFacts& facts : listed.entries)
+    out.push_back({facts.link_target, facts.name, facts.modified.seconds()});
+  return out;
+}
+
+BlockingClient BlockingClient::at_snapshot(const std::string& name) const {
+  value_or_throw(metadata::check_snapshot_name(name));
+  return {worker_, name};
 }
 
 }  // namespace dogfs

@@ -2,6 +2,7 @@
 
 #include "nodes/client/appender.h"
 #include "nodes/client/open_file.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "tools/client/upload.h"
 
 namespace dogfs {
@@ -66,6 +67,13 @@ void BlockingClient::Worker::release(uint64_t handle) {
     files_.erase(handle);
     if (const auto kept = uploads_.extract(handle)) kept.mapped()->abandon();
   });
+}
+
+Task<Result<nodes::Client*>> BlockingClient::Worker::reader(std::string path,
+                                                            std::string snapshot) {
+  if (snapshot.empty()) co_return &*client_;
+  CO_TRY(found, co_await nodes::find_tree_snapshot(*client_, std::move(path), std::move(snapshot)));
+  co_return &views_->at(found.number);
 }
 
 Task<Result<uint64_t>> BlockingClient::Worker::append(std::string path, Buffer record) {
@@ -142,12 +150,14 @@ void BlockingClient::Worker::leave_env() {
   files_.clear();
   uploads_.clear();
   appenders_.clear();
+  views_.reset();
   client_.reset();
   wake_.reset();
 }
 
 Task<> BlockingClient::Worker::serve() {
   client_.emplace(env(), options_);
+  views_.emplace(*client_);
   co_await nursery(env(), [this](Nursery& children) { return run_actions(children); });
 }
 

@@ -16,6 +16,7 @@
 
 #include "core/env/nursery.h"
 #include "nodes/client/client.h"
+#include "nodes/client/snapshots/snapshot_views.h"
 #include "tools/client/call.h"
 #include "tools/client/dogfs/blocking_client.h"
 
@@ -59,6 +60,8 @@ class BlockingClient::Worker {
 
   Env& env() { return *env_; }
   nodes::Client& client() { return *client_; }
+  // Reads the tree snapshot of this name that has the path; without a name, the present.
+  Task<Result<nodes::Client*>> reader(std::string path, std::string snapshot);
   const nodes::ClientOptions& options() const { return options_; }
   Task<Result<uint64_t>> append(std::string path, Buffer record);
   // Both give a new handle. An upload begins to run.
@@ -92,6 +95,7 @@ class BlockingClient::Worker {
   Env* env_ = nullptr;
   Nursery* children_ = nullptr;
   std::optional<nodes::Client> client_;
+  std::optional<nodes::SnapshotViews> views_;
   std::map<std::string, std::shared_ptr<nodes::Appender>> appenders_;
   std::map<uint64_t, std::shared_ptr<nodes::OpenFile>> files_;
   std::map<uint64_t, std::shared_ptr<Upload>> uploads_;

@@ -191,29 +191,32 @@ Outcome append_record(Worker& worker, std::string path, Buffer record) {
   co_return Reply{.number = offset};
 }
 
-Task<Result<nodes::GetResult>> get_into(Worker& worker, std::string path, Range range,
+Task<Result<nodes::GetResult>> get_into(nodes::Client& client, std::string path, Range range,
                                         std::string key, nodes::ByteSink& sink) {
   if (!range.from_end) {
     nodes::GetOptions options{
         .offset = range.offset, .length = range.length, .customer_key = std::move(key)};
-    co_return co_await worker.client().get(std::move(path), sink, std::move(options));
+    co_return co_await client.get(std::move(path), sink, std::move(options));
   }
   const nodes::OpenOptions options{.customer_key = std::move(key)};
-  CO_TRY(file, co_await worker.client().open(std::move(path), options));
+  CO_TRY(file, co_await client.open(std::move(path), options));
   co_return co_await file->read(file->length() - std::min(range.offset, file->length()),
                                 range.length, sink);
 }
 
 Outcome get_range(Worker& worker, std::string path, Range range, std::string key,
-                  nodes::ByteSink* sink) {
+                  nodes::ByteSink* sink, std::string snapshot) {
+  CO_TRY(reader, co_await worker.reader(path, std::move(snapshot)));
   GatheredBytes gathered;
-  CO_TRY(got, co_await get_into(worker, std::move(path), range, std::move(key),
+  CO_TRY(got, co_await get_into(*reader, std::move(path), range, std::move(key),
                                 sink != nullptr ? *sink : gathered));
   co_return Reply{.number = got.bytes, .bytes = std::move(gathered.pieces)};
 }
 
-Outcome open_file(Worker& worker, std::string path, nodes::OpenOptions options) {
-  CO_TRY(file, co_await worker.client().open(path, std::move(options)));
+Outcome open_file(Worker& worker, std::string path, nodes::OpenOptions options,
+                  std::string snapshot) {
+  CO_TRY(reader, co_await worker.reader(path, std::move(snapshot)));
+  CO_TRY(file, co_await reader->open(path, std::move(options)));
   Reply reply{.text = fmt::format("{:x}-{:x}", file->file().file.value, file->contents()),
               .entries = {{.name = name_in_directory(path), .bytes = file->length()}}};
   reply.number = worker.keep(std::shared_ptr<nodes::OpenFile>(std::move(file)));
@@ -226,20 +229,23 @@ Outcome read_file(Worker& worker, uint64_t handle, Range range, LentMemory into)
   co_return Reply{.number = got.bytes};
 }
 
-Outcome stat_path(Worker& worker, std::string path) {
-  CO_TRY(found, co_await worker.client().stat(path));
+Outcome stat_path(Worker& worker, std::string path, std::string snapshot) {
+  CO_TRY(reader, co_await worker.reader(path, std::move(snapshot)));
+  CO_TRY(found, co_await reader->stat(path));
   co_return Reply{.entries = {facts_of(name_in_directory(path), found.attributes)}};
 }
 
-Outcome list_page(Worker& worker, std::string path, std::string after, size_t count) {
-  CO_TRY(page, co_await worker.client().list(path, std::move(after), count));
+Outcome list_page(Worker& worker, std::string path, std::string after, size_t count,
+                  std::string snapshot) {
+  CO_TRY(reader, co_await worker.reader(path, std::move(snapshot)));
+  CO_TRY(page, co_await reader->list(path, std::move(after), count));
   Reply reply{.number = page.listing.more ? 1U : 0U};
   reply.entries.reserve(page.listing.entries.size());
   for (metadata::ListEntry& entry : page.listing.entries) {
     // A listing leaves out the open block of a file that is appended to.
     if (entry.attributes.appending) {
-      auto whole = co_await worker.client().stat(
-          fmt::format("{}/{}", without_last_slashes(path), entry.name));
+      auto whole =
+          co_await reader->stat(fmt::format("{}/{}", without_last_slashes(path), entry.name));
       if (whole) entry.attributes = std::move(whole->attributes);
     }
     reply.entries.push_back(facts_of(std::move(entry.name), entry.attributes));
@@ -330,15 +336,16 @@ Request append(std::string path, std::string_view record) {
           }};
 }
 
-Request get(std::string path, Range range, std::string customer_key, nodes::ByteSink* sink) {
+Request get(std::string path, Range range, std::string customer_key, nodes::ByteSink* sink,
+            std::string snapshot) {
   return {.verb = "get", .path = path, .perform = [=](Worker& worker) {
-            return get_range(worker, path, range, customer_key, sink);
+            return get_range(worker, path, range, customer_key, sink, snapshot);
           }};
 }
 
-Request open(std::string path, bool hold, std::string customer_key) {
+Request open(std::string path, bool hold, std::string customer_key, std::string snapshot) {
   return {.verb = "open", .path = path, .opens = true, .perform = [=](Worker& worker) {
-            return open_file(worker, path, {.hold = hold, .customer_key = customer_key});
+            return open_file(worker, path, {.hold = hold, .customer_key = customer_key}, snapshot);
           }};
 }
 
@@ -348,15 +355,15 @@ Request read(uint64_t file, uint64_t offset, char* into, size_t length) {
           }};
 }
 
-Request stat(std::string path) {
+Request stat(std::string path, std::string snapshot) {
   return {.verb = "stat", .path = path, .perform = [=](Worker& worker) {
-            return stat_path(worker, path);
+            return stat_path(worker, path, snapshot);
           }};
 }
 
-Request list(std::string path, std::string after, size_t count) {
+Request list(std::string path, std::string after, size_t count, std::string snapshot) {
   return {.verb = "list", .path = path, .perform = [=](Worker& worker) {
-            return list_page(worker, path, after, count);
+            return list_page(worker, path, after, count, snapshot);
           }};
 }
 

@@ -6,6 +6,7 @@
 #include "tools/dogfs/admin/admin_commands.h"
 #include "tools/dogfs/admin/check_commands.h"
 #include "tools/dogfs/admin/logs_command.h"
+#include "tools/dogfs/admin/snapshots/snapshot_commands.h"
 #include "tools/dogfs/admin/status_command.h"
 #include "tools/dogfs/cli/companion.h"
 #include "tools/dogfs/cli/output.h"
@@ -81,6 +82,7 @@ void add_commands(CLI::App& app, Output& output) {
   add_check_commands(app, output);
   for (const char* reading : {"cat", "du", "find", "get", "head", "ls", "stat", "tree", "why"})
     add_stale_option(*app.get_subcommand(reading));
+  add_snapshot_commands(app, output);
   add_login_commands(app, output);
   add_cluster_commands(app, output);
   add_server_commands(app, output);

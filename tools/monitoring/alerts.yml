@@ -219,3 +219,11 @@ groups:
         annotations:
           summary: "Changes are missing from the audit log of {{ $labels.instance }}."
           next_step: "Check space and permissions in the directory of its --audit-log."
+
+      - alert: DogfsScheduleOverdue
+        expr: dogfs_schedule_overdue == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.kind }} of {{ $labels.name }} is overdue."
+          next_step: "dogfs snapshot schedule shows the last failure. For a backup, check its timer or job."

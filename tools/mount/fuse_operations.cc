@@ -67,6 +67,9 @@ void on_init(void* shell, fuse_conn_info* connection) {
   connection->want |= connection->capable & FUSE_CAP_DONT_MASK;
   if (static_cast<FuseShell*>(shell)->kernel_checks_modes)
     connection->want |= connection->capable & FUSE_CAP_POSIX_ACL;
+  // A snapshot's files cannot be claimed, so the kernel keeps their locks by itself.
+  if (static_cast<FuseShell*>(shell)->files.shows_snapshot())
+    connection->want &= ~(FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS);
   connection->max_write = kFuseTransferBytesMax;
   connection->max_background = kBackgroundRequestsMax;
   connection->congestion_threshold = kBackgroundRequestsMax * 3 / 4;

@@ -49,6 +49,7 @@ struct MountRequest {
   std::string cluster;
   std::string directory;
   std::string path = "/";
+  std::string snapshot;
   bool shared = false;
   bool numeric_ids = false;
   bool read_only = false;
@@ -102,7 +103,7 @@ Result<mount::MountOptions> mount_options_of(const MountRequest& request) {
                              .gid = ::getegid(),
                              .shared = request.shared,
                              .numeric_ids = request.numeric_ids,
-                             .read_only = request.read_only,
+                             .read_only = request.read_only || !request.snapshot.empty(),
                              .trash = !request.no_trash,
                              .memory_bytes = *memory,
                              .timeout = std::chrono::seconds(*seconds),
@@ -126,6 +127,7 @@ Result<MountPlan> plan_of(const MountRequest& request, const ClusterTarget& targ
   TRY(level, parse_log_level(request.log_level));
   plan.in_background = !request.foreground;
   plan.log_level = level;
+  plan.snapshot = request.snapshot;
   plan.source = request.source.empty() ? "dogfs:" + plan.options.path : request.source;
   if (request.shared) plan.client.asker = metadata::Asker{.root = true};
   TRY(profile, target.profile());
@@ -200,6 +202,7 @@ void add_mount_command(CLI::App& app, Output& output) {
       .flag("--numeric-ids", request->numeric_ids,
             "Store user and group ids instead of their names")
       .flag("--read-only", request->read_only, "Refuse all changes")
+      .option("--snapshot", request->snapshot, "Show --path as it is in this snapshot, read-only")
       .flag("--no-trash", request->no_trash, "Removed files bypass the cluster's trash")
       .option("--memory", request->memory, "Memory for caches and buffers [default: 512MiB]")
       .option("--timeout", request->timeout,

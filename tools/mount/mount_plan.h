@@ -22,6 +22,7 @@ struct MountPlan {
   std::string source;               // as df(1) and mount(8) show it
   std::vector<std::string> flags;   // of mount(8), such as "noexec"
   mount::MountOptions options;
+  std::string snapshot;  // a name; probe_cluster() gives `client` its number
   bool kernel_checks_modes = true;
   bool in_background = false;  // the supervisor leaves the session of its caller
 

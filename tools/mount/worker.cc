@@ -17,7 +17,9 @@
 #include "net/gate.h"
 #include "net/loop.h"
 #include "net/process.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/mount/file_system.h"
+#include "nodes/transport/session.h"
 #include "tools/client/client_program.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/mount/fuse_channel.h"
@@ -41,6 +43,11 @@ class NoKernel final : public mount::KernelCaches {
 };
 
 Task<Result<void>> attach_once(Env& env, nodes::Client& client, MountPlan& plan) {
+  if (!plan.snapshot.empty() && plan.client.snapshot == 0) {
+    CO_TRY(found, co_await nodes::find_tree_snapshot(client, plan.options.path, plan.snapshot));
+    plan.client.snapshot = found.number;
+    client.put_parts().session.set_snapshot(found.number);
+  }
   NoKernel kernel;
   MachineAccounts accounts(env, env.compute());
   mount::FileSystem files(env, client, kernel, accounts, plan.options);

@@ -77,7 +77,8 @@ constexpr std::string_view kMinioBucketActionNames =
     "ForceDeleteBucket GetBucketQOS ListenBucketNotification ListenNotification PutBucketQOS ";
 constexpr std::string_view kClusterActionNames =
     "CreatePolicy CreateUser DeletePolicy DeleteUser DrainServer ListUsers ManageEncryptionKeys "
-    "ManageMetadataGroups ManageMounts ManageSecurity Prometheus ServerInfo SetQuota "
+    "ManageMetadataGroups ManageMounts ManageSecurity ManageSnapshots Prometheus ServerInfo "
+    "SetQuota "
     "SetStoragePolicy "
     "SharedMount ";
 

@@ -10,6 +10,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/client/encryption/stored_files.h"
+#include "nodes/client/snapshots/snapshot_parts.h"
 #include "nodes/transport/directory_layouts.h"
 
 namespace dogfs::nodes {
@@ -50,6 +51,7 @@ class ExistingFiles {
     }
     CO_TRY_VOID(co_await survey_trash());
     CO_TRY_VOID(co_await survey_buckets());
+    CO_TRY_VOID(co_await survey_snapshots());
     co_return std::move(report_);
   }
 
@@ -94,12 +96,13 @@ class ExistingFiles {
   }
 
   // Each segment of a joined file has a key of its own, and a listing shows only the first.
-  Task<Result<bool>> has_outdated_key(StoredFile file, std::string required) {
+  Task<Result<bool>> has_outdated_key(StoredFile file, std::string required,
+                                      Client* view = nullptr) {
     if (!file.encryption || file.encryption->key.by_customer() || file.length == 0) co_return false;
     if (is_outdated(file.encryption->key.ring_key, required)) co_return true;
     if ((!has_rotations() && required.empty()) || MUTANT("M386")) co_return false;
     for (uint64_t offset = 0; offset < file.length;) {
-      CO_TRY(location, co_await client_.locate(file.handle, offset));
+      CO_TRY(location, co_await (view != nullptr ? *view : client_).locate(file.handle, offset));
       const uint64_t asked = offset;
       for (const metadata::LocatedSegment& located : location.segments) {
         if (is_outdated(located.segment.key.ring_key, required)) co_return true;
@@ -293,6 +296,31 @@ class ExistingFiles {
       CO_TRY(outdated, co_await has_outdated_key(file, ""));
       if (outdated || file.has_plain_bytes())
         add_remaining(report_.remaining.trash, file.length, file.path);
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> survey_snapshots() {
+    CO_TRY(parts, co_await snapshot_parts(client_, path_));
+    for (const SnapshotPart& part : parts) {
+      const auto view = client_.at_snapshot(part.snapshot.number);
+      const auto walked = co_await walk_stored_files(
+          *view, part.top,
+          {[&](Page page) { return stop_at_old_bytes(*view, std::move(page)); },
+           [](const std::string&, const Error&) {}});
+      if (!walked && walked.error().is(Code::kExists))
+        report_.snapshots.push_back(part.snapshot);
+      else if (!walked)
+        CO_TRY_VOID(unless_gone(walked.error()));
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> stop_at_old_bytes(Client& view, Page page) {
+    for (const StoredFile& file : page) {
+      CO_TRY(outdated, co_await has_outdated_key(file, "", &view));
+      if (outdated || file.has_plain_bytes())
+        co_return fail(Code::kExists, "the file is plain, or has an older key");
     }
     co_return Result<void>();
   }

@@ -44,6 +44,8 @@ struct EncryptionReport {
     RemainingFiles hard_links;  // a rewrite would part their names
     RemainingFiles sparse;      // a rewrite would store their holes
   } remaining;
+  // Those that have a plain file, or a file with an older key, below the path.
+  std::vector<metadata::TreeSnapshot> snapshots;
   Code failure = Code::kUnavailable;  // of the first file that failed
   uint64_t customer_keys = 0;         // files whose key the cluster does not have
   uint64_t special_files = 0;         // symbolic links, pipes, sockets and devices

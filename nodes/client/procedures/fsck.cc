@@ -9,6 +9,7 @@
 #include "nodes/client/encryption/stored_files.h"
 #include "nodes/client/procedures/directories.h"
 #include "nodes/client/procedures/paths.h"
+#include "nodes/client/snapshots/snapshot_parts.h"
 
 namespace dogfs::procedures {
 namespace {
@@ -30,6 +31,7 @@ class Fsck {
     known_.verify = request_.deep;
     if (!request_.names_only) CO_TRY_VOID(co_await compare_servers());
     for (const std::string& path : request_.paths) CO_TRY_VOID(co_await check_below(path));
+    for (const std::string& path : request_.paths) CO_TRY_VOID(co_await check_snapshots(path));
     co_return std::move(report_);
   }
 
@@ -93,13 +95,35 @@ class Fsck {
     }
   }
 
+  Task<Result<void>> check_snapshots(std::string path) {
+    CO_TRY(parts, co_await nodes::snapshot_parts(client_, std::move(path)));
+    if (!parts.empty() && !request_.deep && !request_.names_only && report_.is_whole()) {
+      CO_TRY(status, co_await client_.cluster_status());
+      CO_TRY(group, co_await admin_.view());
+      if (status.counters.blocks_below_full_width == 0 && group.repair.surveyed &&
+          group.repair.blocks + group.repair.unreadable + group.repair.lost == 0)
+        parts.clear();
+    }
+    for (const nodes::SnapshotPart& part : parts) {
+      snapshot_ = part.snapshot;
+      view_ = client_.at_snapshot(snapshot_.number);
+      auto checked = co_await check_below(part.top);
+      if (!checked && !checked.error().is(Code::kNotFound) &&
+          !checked.error().is(Reason::kNotDirectory))
+        co_return checked;
+    }
+    co_return Result<void>();
+  }
+
+  nodes::Client& reader() const { return view_ ? *view_ : client_; }
+
   Task<Result<void>> check_below(std::string path) {
-    CO_TRY(found, co_await client_.attributes(path));
+    CO_TRY(found, co_await reader().attributes(path));
     std::vector<std::string> files;
     policies_ = {{path == "/" ? "" : path, found.policy}};
     if (found.kind == metadata::EntryKind::kFile) {
       files.push_back(path);
-      if (const auto above = co_await nodes::directory_above(client_, path))
+      if (const auto above = co_await nodes::directory_above(reader(), path))
         policies_[path.substr(0, path.rfind('/'))] = above->policy;
     } else {
       const auto add = [&](const std::string& below, const metadata::Attributes& entry) {
@@ -108,14 +132,14 @@ class Fsck {
           policies_[path_below(path, below)] = entry.policy;
         return true;
       };
-      CO_TRY_VOID(co_await walk_tree(env_, client_, path, add));
+      CO_TRY_VOID(co_await walk_tree(env_, reader(), path, add));
       std::ranges::sort(files);
     }
     co_await perform_all(env_, kCheckedAtOnce, files.size(),
                          [&](size_t i) { return check({.path = files[i]}); });
     CO_TRY_VOID(std::exchange(failed_, {}));
     co_return co_await for_each_noncurrent_version(
-        client_, path, found.kind == metadata::EntryKind::kDirectory,
+        reader(), path, found.kind == metadata::EntryKind::kDirectory,
         [this](auto versions) { return check_versions(std::move(versions)); });
   }
 
@@ -129,12 +153,14 @@ class Fsck {
   Task<> check(NoncurrentVersion file) {
     if (!failed_) co_return;
     auto asked =
-        file.id.empty() ? client_.shards(file.path, known_) : client_.shards(file.file, known_);
+        file.id.empty() ? reader().shards(file.path, known_) : reader().shards(file.file, known_);
     const auto found = co_await std::move(asked);
     if (!found && !found.error().is(Code::kNotFound)) failed_ = fail(found.error().in(file.path));
     if (!found) co_return;
-    ++report_.files;
-    judge_policy(file, *found);
+    if (!view_) {
+      ++report_.files;
+      judge_policy(file, *found);
+    }
     std::set<BlockId> split;  // a file that was written in place has many pieces of such a block
     for (const BlockShards& block : found->blocks) {
       const metadata::LocatedBlock& part = block.block;
@@ -163,16 +189,19 @@ class Fsck {
   }
 
   void judge(const NoncurrentVersion& file, const BlockShards& block) {
-    ++report_.blocks;
+    if (!view_) ++report_.blocks;
     const size_t there = block.count(nodes::ShardPlace::State::kThere);
     const size_t silent = block.count(nodes::ShardPlace::State::kSilent);
     if (there == block.shards.size()) return;
     const bool readable = there >= block.needed();
     const bool lost = there + silent < block.needed();
-    const std::string name =
+    // A block that repair will complete is not named again for each snapshot.
+    if (!named_.insert(block.block.block).second && view_ && readable) return;
+    std::string name =
         file.id.empty() ? file.path : fmt::format("{} (version {})", file.path, file.id);
+    if (view_) name += fmt::format(" (snapshot {} of {})", snapshot_.name, snapshot_.path);
     (lost ? report_.lost : readable ? report_.degraded : report_.unreadable).insert(name);
-    request_.on_block({file, name, block, readable, lost});
+    request_.on_block({file, name, block, readable, lost, snapshot_.name});
   }
 
   Env& env_;
@@ -180,6 +209,9 @@ class Fsck {
   GroupAdmin& admin_;
   const FsckRequest request_;
   nodes::KnownShards known_;
+  metadata::TreeSnapshot snapshot_;      // that is being checked
+  std::unique_ptr<nodes::Client> view_;  // of it; null during the check of the present
+  std::set<BlockId> named_;
   std::map<std::string, placement::Policy> policies_;  // by path; the root is ""
   Result<void> failed_;
   FsckReport report_;

@@ -1,6 +1,7 @@
 #pragma once
 // Checks that files and their noncurrent versions have all their shards, and that chunk servers
 // store what the metadata say. Files that are removed meanwhile are skipped.
+// Tree snapshots are walked only if the servers' inventories leave a doubt, or all bytes are read.
 
 #include <cstdint>
 #include <functional>
@@ -26,7 +27,8 @@ struct IncompleteBlock {
   std::string name;               // the path, and the version if there is one
   const nodes::BlockShards& block;
   bool readable = false;
-  bool lost = false;  // even if the unresponsive servers return
+  bool lost = false;          // even if the unresponsive servers return
+  std::string snapshot = {};  // the name of the tree snapshot that has the file; empty: the present
 };
 
 struct FsckRequest {

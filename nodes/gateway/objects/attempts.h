@@ -31,7 +31,7 @@ template <class Answer, class Make>
 Task<s3::Result<Answer>> ObjectStore::ask(ObjectRequest& request, Make make) {
   CO_TRY_VOID(co_await admit(request));
   for (int attempt = 0;; ++attempt) {
-    CO_TRY(answer, translate(co_await client_.ask_objects<Answer>(make())));
+    CO_TRY(answer, translate(co_await reader_of(request).ask_objects<Answer>(make())));
     if (answer.outcome == metadata::ObjectOutcome::kDone) co_return std::move(answer);
     CO_TRY_VOID(co_await recover(request, answer.outcome, attempt));
   }

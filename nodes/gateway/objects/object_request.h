@@ -32,6 +32,7 @@ struct ObjectRequest {
   s3::Encryption encryption = {};
   // For a part: its multipart upload, if the caller has read it already. That saves a query.
   std::optional<metadata::BegunUpload> upload = {};
+  bool may_read_snapshot = false;  // the request changes nothing, and may name BUCKET--snap-NAME
 
   // Set before each call of `admit`, and valid after any call of the store that succeeded.
   BucketPointer bucket = {};

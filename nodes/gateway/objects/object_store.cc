@@ -19,7 +19,7 @@ constexpr size_t kKnownBucketBytesMax = 4 * limits::kMiB;
 using metadata::ObjectOutcome;
 
 metadata::BucketName bucket_name_of(const ObjectRequest& request) {
-  return {request.bucket_name, request.bucket->info.stamp};
+  return {request.bucket->name, request.bucket->info.stamp};
 }
 
 metadata::ObjectName object_name_of(const ObjectRequest& request) {
@@ -119,7 +119,7 @@ Task<s3::Result<>> ObjectStore::decide(ObjectRequest& request, bool afresh) {
   for (int attempt = 0;; ++attempt) {
     const auto known = buckets_.find(request.bucket_name);
     afresh = afresh || attempt > 0 || known == buckets_.end();
-    CO_TRY(settings, afresh ? co_await bucket(request.bucket_name) : known->second);
+    CO_TRY(settings, afresh ? co_await bucket_or_snapshot(request) : known->second);
     request.bucket = std::move(settings);
     request.granted.clear();
     request.seen.reset();
@@ -162,7 +162,7 @@ Task<s3::Result<s3::Encryption>> ObjectStore::admit_new(ObjectRequest& request, 
 Task<s3::Result<std::optional<metadata::ObjectVersion>>> ObjectStore::look(ObjectRequest& request) {
   if (request.seen) co_return *request.seen;
   CO_TRY_VOID(check_key(request.key));
-  CO_TRY(found, translate(co_await client_.ask_objects<metadata::ObjectFound>(
+  CO_TRY(found, translate(co_await reader_of(request).ask_objects<metadata::ObjectFound>(
                     metadata::ObjectQuery{object_name_of(request), false, request.wanted})));
   if (found.outcome != ObjectOutcome::kDone) co_return std::unexpected(refusal_of(found.outcome));
   request.location = std::move(found.location);
@@ -217,6 +217,7 @@ Task<s3::Result<ObjectStore::BucketPage>> ObjectStore::list_buckets(std::string 
 }
 
 Task<s3::Result<>> ObjectStore::create_bucket(std::string name, Labels labels) {
+  CO_TRY_VOID(co_await check_hides_no_snapshot(name));
   const metadata::CreateBucket create{name, in_order(std::move(labels))};
   for (int attempt = 0;; ++attempt) {
     CO_TRY(info, translate(co_await client_.ask_objects<metadata::BucketFound>(

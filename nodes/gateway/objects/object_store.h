@@ -22,6 +22,7 @@
 #include "core/s3/checksums/checksum.h"
 #include "core/s3/requests.h"
 #include "nodes/client/client.h"
+#include "nodes/client/snapshots/snapshot_views.h"
 #include "nodes/gateway/objects/errors.h"
 #include "nodes/gateway/objects/object_body.h"
 #include "nodes/gateway/objects/object_encryption.h"
@@ -116,6 +117,11 @@ class ObjectStore {
   // For `admit`: the version that the request names, or the latest, which may be a delete marker.
   // That version becomes a precondition of the operation. `admit` must pass on this call's errors.
   Task<s3::Result<std::optional<metadata::ObjectVersion>>> look(ObjectRequest& request);
+
+  // The client that reads the files of an admitted request.
+  Client& reader_of(const ObjectRequest& request) {
+    return views_.at(request.bucket ? request.bucket->snapshot : 0);
+  }
 
   // --- Buckets ---
 
@@ -216,6 +222,10 @@ class ObjectStore {
   Task<s3::Result<ChangedVersion>> find_completed(ObjectRequest& request, std::string upload,
                                                   std::string etag);
 
+  // In object_store_snapshots.cc.
+  Task<s3::Result<BucketPointer>> bucket_or_snapshot(ObjectRequest& request);
+  Task<s3::Result<>> check_hides_no_snapshot(std::string name);
+
   // In object_store_legacy.cc. submit() is send() with the errors of the cluster.
   Task<Result<metadata::ObjectChanged>> submit(BucketPointer settings,
                                                metadata::Operation operation);
@@ -225,6 +235,7 @@ class ObjectStore {
 
   Env& env_;
   Client& client_;
+  SnapshotViews views_{client_};
   Md5Streams md5_;
   std::map<std::string, BucketPointer> buckets_;  // settings by name, as last read
   size_t bucket_bytes_ = 0;                       // of the labels in buckets_

@@ -121,13 +121,14 @@ Task<s3::Result<>> ObjectStore::add_digests(CopyAttempt& copy) {
 Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
   const metadata::ObjectVersion& source = copy.source;
   CO_TRY(transfer, co_await options_of_transfer(copy.how, source.length));
-  CO_TRY(rights, translate(co_await rights_of_source(client_, source)));
+  CO_TRY(rights, translate(co_await rights_of_source(reader_of(copy.from), source)));
   transfer.attributes = std::move(rights);
   const auto present = checksum_of_source(copy.from, source.labels);
   const s3::Algorithm algorithm =
       copy.how.checksum.value_or(present ? present->first : s3::Algorithm::kCrc64Nvme);
-  FileSource file(client_, source.file, 0, source.length, copy.from.encryption.customer_key);
-  file.expect(copy.from.bucket_name, source);
+  FileSource file(reader_of(copy.from), source.file, 0, source.length,
+                  copy.from.encryption.customer_key);
+  file.expect(copy.from.bucket->name, source);
   ObjectBody body(env_, file, {.length = source.length, .checksum = algorithm});
   NewObject object{copy.labels, copy.how.conditions, std::move(transfer)};
   // A change of an object's key must not undo a put that came meanwhile.
@@ -151,7 +152,8 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
          co_await admit_new(copy.to, copy.labels, how.keeps_key ? present : copy.to.encryption));
   const bool digests = lacks_checksum(checksum_of_source(copy.from, source.labels), how);
   const bool other_key = !how.keeps_key && !have_same_key(present, chosen) && !MUTANT("M267");
-  if (other_key || (digests && !present.customer_key.empty())) co_return co_await rewrite(copy);
+  if (other_key || copy.from.bucket->snapshot != 0 || (digests && !present.customer_key.empty()))
+    co_return co_await rewrite(copy);
   if (!how.keeps_key && is_in_place(copy.from, copy.to)) {
     CO_TRY(rotated, co_await has_old_key(client_, source.encryption));
     if (rotated) co_return co_await rewrite(copy);

@@ -68,8 +68,8 @@ Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::Obje
                                           PacedSink& sink, GetOptions range) {
   range.location = std::exchange(request.location, {});
   if (!range.location && request.wanted && !object.appending) {
-    CO_TRY(location, co_await client_.locate(object.file, range.offset));
-    CO_TRY(now, co_await client_.ask_objects<metadata::ObjectFound>(
+    CO_TRY(location, co_await reader_of(request).locate(object.file, range.offset));
+    CO_TRY(now, co_await reader_of(request).ask_objects<metadata::ObjectFound>(
                     metadata::ObjectQuery{object_name_of(request)}));
     if (!now.object || now.object->file != object.file || now.object->changes != object.changes)
       co_return fail(Code::kNotFound, "the object was changed before it was read");
@@ -78,7 +78,7 @@ Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::Obje
   range.file = object.file;
   range.hold = true;
   const uint64_t length = range.length;
-  CO_TRY(got, co_await client_.get("/", sink, std::move(range)));
+  CO_TRY(got, co_await reader_of(request).get("/", sink, std::move(range)));
   if (length == UINT64_MAX || got.bytes == length) co_return got;
   co_return fail(got.bytes == 0 ? Code::kNotFound : Code::kUnavailable,
                  "the object was truncated while it was read; read it again");

@@ -9,6 +9,7 @@
 #include "core/http/date.h"
 #include "core/placement/failure_domains.h"
 #include "core/rpc/telemetry_calls.h"
+#include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/gateway/rest/handlers.h"
 #include "nodes/health/examination.h"
 #include "nodes/health/groups.h"
@@ -105,7 +106,7 @@ Task<> add_traffic(RestCall& call, placement::Node node, json& servers) {
 
 Task<Result<void>> cluster_status(RestCall& call) {
   CO_TRY(group, co_await call.admin.view());
-  CO_TRY(status, co_await call.client.cluster_status());
+  CO_TRY(status, co_await procedures::status_with_schedules(call.client));
   json answer = status_json(group, status);
   answer["outlook"] = outlook(group, status);
   answer["stored_bytes"] = status.counters.placed_bytes;

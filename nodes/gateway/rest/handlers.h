@@ -77,6 +77,12 @@ Task<Result<void>> automate_metadata_groups(RestCall& call);
 Task<Result<void>> list_mounts(RestCall& call);
 Task<Result<void>> evict_mount(RestCall& call);
 
+Task<Result<void>> list_snapshots(RestCall& call);
+Task<Result<void>> create_snapshot(RestCall& call);
+Task<Result<void>> delete_snapshot(RestCall& call);
+Task<Result<void>> list_snapshot_files(RestCall& call);
+Task<Result<void>> restore_snapshot_file(RestCall& call);
+
 Task<Result<void>> show_security(RestCall& call);
 Task<Result<void>> set_security_mode(RestCall& call);
 Task<Result<void>> create_join_token(RestCall& call);

@@ -100,6 +100,14 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"POST", "drain", drain_servers, "admin:DrainServer", {"", "servers:array plan:boolean"}},
     {"POST", "drain/cancel", keep_servers, "admin:DrainServer", {"", "servers:array"}},
 
+    {"GET", "snapshots", list_snapshots, "admin:ManageSnapshots"},
+    {"POST", "snapshots", create_snapshot, "admin:ManageSnapshots",
+     {"", "path:string name:string"}},
+    {"DELETE", "snapshots", delete_snapshot, "admin:ManageSnapshots", {"path name"}},
+    {"GET", "snapshots/files", list_snapshot_files, "admin:ManageSnapshots"},
+    {"POST", "snapshots/restore", restore_snapshot_file, "admin:ManageSnapshots",
+     {"", "path:string name:string of:string to:string replace:boolean"}},
+
     {"GET", "mounts", list_mounts, "admin:ManageMounts"},
     {"POST", "mounts/evict", evict_mount, "admin:ManageMounts", {"", "mount:string"}},
 

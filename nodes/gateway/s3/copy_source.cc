@@ -29,6 +29,7 @@ Task<s3::Result<CopySource>> find_copy_source(S3Call& call) {
   using s3::ErrorCode;
   CO_TRY(source, read_copy_source(call.headers.get("x-amz-copy-source")));
   source.encryption = call.source_encryption;
+  source.may_read_snapshot = true;
   source.admit = [&call](ObjectRequest& request) { return check_source_rights(call, request); };
   s3::Result<metadata::ObjectVersion> found =
       s3::refuse(ErrorCode::kNoSuchBucket, "The specified bucket does not exist");

@@ -160,6 +160,7 @@ Done S3Service::parse(S3Call& call) const {
     rest.remove_prefix(std::min(slash + 1, rest.size()));
   }
   call.request.key = rest;
+  call.request.may_read_snapshot = request.method == "GET" || request.method == "HEAD";
   call.request.version = call.parameter("versionId");
   if (bucket.empty() ? rest.empty() : s3api::names_bucket(bucket)) return {};
   return s3::refuse(ErrorCode::kInvalidBucketName, "The specified bucket is not valid.");

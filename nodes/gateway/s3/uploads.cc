@@ -220,9 +220,9 @@ Task<Done> store_copied_part(S3Call& call, ObjectRequest& lookup) {
   CO_TRY(source, co_await find_copy_source(call));
   CO_TRY(range, copied_range(call, source.object.length));
   CO_TRY_VOID(co_await call.reserve(std::min(6 * range.length, kUploadMemory + kDownloadMemory)));
-  FileSource bytes(call.client, source.object.file, range.offset, range.length,
-                   source.request.encryption.customer_key);
-  bytes.expect(source.request.bucket_name, source.object);
+  FileSource bytes(call.objects.reader_of(source.request), source.object.file, range.offset,
+                   range.length, source.request.encryption.customer_key);
+  bytes.expect(source.request.bucket->name, source.object);
   ObjectBody::Expected expected;
   expected.length = range.length;
   CO_TRY(part, co_await store_part(call, upload, bytes, std::move(expected)));

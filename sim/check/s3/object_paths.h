@@ -13,11 +13,12 @@ inline constexpr std::string_view kBucketStem = "objects-";
 inline constexpr std::string_view kShapedStem = "shaped-";
 inline constexpr std::string_view kMountedStem = "mounted-";
 inline constexpr std::string_view kOpenedDirectory = "/opened";
+inline constexpr std::string_view kRestoresDirectory = "/restores";
 inline constexpr std::string_view kEncryptedDirectory = "/opened-encrypted";
 
 inline bool is_object_path(std::string_view path) {
   if (!path.starts_with('/')) return false;
-  if (path.starts_with(kOpenedDirectory)) return true;
+  if (path.starts_with(kOpenedDirectory) || path.starts_with(kRestoresDirectory)) return true;
   path.remove_prefix(1);
   if (path.starts_with(kShapedStem) || path.starts_with(kMountedStem)) return true;
   if (path.starts_with("mixed-") || path.starts_with(".mixed-")) return true;  // ../mixed

@@ -126,6 +126,7 @@ constexpr std::string_view kWhole = R"({
     {"at": "21s", "disk": {"node": "chunk:draining", "fault": "full", "room": "1MiB"}}],
   "operator_every": "2s", "drain_every": "4s",
   "status_every": "3s", "inline_every": "5s", "drill": "rollback",
+  "restore_every": "6s",
   "lasting": [{"kill": "meta-4"},
               {"partition": {"isolate": "metadata:follower", "direction": "in"}},
               {"power_loss": "chunk-1"}, {"pause": "chunk-2"},

@@ -77,16 +77,17 @@ dogfs_call* dogfs_get(dogfs_client* client, const char* path, int64_t offset, ui
     const auto bits = static_cast<uint64_t>(offset);
     const requests::Range range{
         .offset = offset < 0 ? 0 - bits : bits, .length = length, .from_end = offset < 0};
-    return requests::get(required(path, "path"), range,
-                         dogfs::c::customer_key_in({options, {"customer_key"}}), nullptr);
+    const dogfs::c::Options given(options, {"customer_key", "snapshot"});
+    return requests::get(required(path, "path"), range, dogfs::c::customer_key_in(given), nullptr,
+                         given.text("snapshot"));
   });
 }
 
 dogfs_call* dogfs_open(dogfs_client* client, const char* path, dogfs_options options) {
   return begun_call(client, [&] {
-    const dogfs::c::Options given(options, {"hold", "customer_key"});
+    const dogfs::c::Options given(options, {"hold", "customer_key", "snapshot"});
     return requests::open(required(path, "path"), given.flag("hold"),
-                          dogfs::c::customer_key_in(given));
+                          dogfs::c::customer_key_in(given), given.text("snapshot"));
   });
 }
 
@@ -103,13 +104,25 @@ void dogfs_close(dogfs_client* client, uint64_t handle) {
 }
 
 dogfs_call* dogfs_stat(dogfs_client* client, const char* path) {
-  return begun_call(client, [&] { return requests::stat(required(path, "path")); });
+  return dogfs_stat_at(client, path, "");
+}
+
+dogfs_call* dogfs_stat_at(dogfs_client* client, const char* path, const char* snapshot) {
+  return begun_call(client, [&] {
+    return requests::stat(required(path, "path"), required(snapshot, "snapshot"));
+  });
 }
 
 dogfs_call* dogfs_list(dogfs_client* client, const char* path, const char* after, size_t count) {
+  return dogfs_list_at(client, path, "", after, count);
+}
+
+dogfs_call* dogfs_list_at(dogfs_client* client, const char* path, const char* snapshot,
+                          const char* after, size_t count) {
   return begun_call(client, [&] {
     if (count == 0) throw dogfs::Failure(dogfs::Code::kInvalid, "a page has at least one entry");
-    return requests::list(required(path, "path"), after == nullptr ? "" : after, count);
+    return requests::list(required(path, "path"), after == nullptr ? "" : after, count,
+                          required(snapshot, "snapshot"));
   });
 }
 
@@ -142,5 +155,21 @@ dogfs_call* dogfs_remove(dogfs_client* client, const char* path, dogfs_options o
     const dogfs::c::Options given(options, {"recursive", "if_version"});
     return requests::remove(required(path, "path"), given.flag("recursive"),
                             given.text("if_version"));
+  });
+}
+
+dogfs_call* dogfs_list_snapshots(dogfs_client* client, const char* path) {
+  return begun_call(client, [&] { return requests::list_snapshots(required(path, "path")); });
+}
+
+dogfs_call* dogfs_create_snapshot(dogfs_client* client, const char* path, const char* name) {
+  return begun_call(client, [&] {
+    return requests::create_snapshot(required(path, "path"), required(name, "name"));
+  });
+}
+
+dogfs_call* dogfs_delete_snapshot(dogfs_client* client, const char* path, const char* name) {
+  return begun_call(client, [&] {
+    return requests::delete_snapshot(required(path, "path"), required(name, "name"));
   });
 }

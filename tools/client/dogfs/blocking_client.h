@@ -150,8 +150,28 @@ class BlockingClient {
   // Code::kPrecondition unless the file has this version().
   void remove_version(const std::string& path, const std::string& version);
 
+  // A directory and all below it, as they were at one moment.
+  struct Snapshot {
+    std::string path;
+    std::string name;
+    int64_t created_unix = 0;  // seconds
+  };
+  // For administrators. Gives a warning if the last records of appended files are missing.
+  std::string create_snapshot(const std::string& path, const std::string& name);
+  void delete_snapshot(const std::string& path, const std::string& name);
+  // Those at, above and below the path, the oldest first.
+  std::vector<Snapshot> snapshots(const std::string& path = "/");
+  // A client that reads each path in the nearest snapshot of this name. Changes get Code::kDenied.
+  BlockingClient at_snapshot(const std::string& name) const;
+
  private:
+  BlockingClient(std::shared_ptr<Worker> worker, std::string snapshot)
+      : worker_(std::move(worker)), snapshot_(std::move(snapshot)) {}
+  // Throws if this client reads a snapshot.
+  Worker& writer() const;
+
   const std::shared_ptr<Worker> worker_;
+  const std::string snapshot_;  // empty: the present
 };
 
 }  // namespace dogfs

@@ -190,7 +190,7 @@ void show_inventory(Output& output, const procedures::WrongInventory& server) {
 }
 
 void show_incomplete(Output& output, const procedures::IncompleteBlock& found) {
-  const auto& [file, name, block, readable, lost] = found;
+  const auto& [file, name, block, readable, lost, snapshot] = found;
   const size_t there = block.count(ShardState::kThere);
   const size_t silent = block.count(ShardState::kSilent);
   json row{{"path", file.path},
@@ -201,6 +201,7 @@ void show_incomplete(Output& output, const procedures::IncompleteBlock& found) {
            {"needed", block.needed()},
            {"readable", readable},
            {"lost", lost}};
+  if (!snapshot.empty()) row["snapshot"] = snapshot;
   if (!file.id.empty()) row["version_id"] = file.id;
   output.object(row);
   const std::string_view what = lost       ? "LOST: too few are left"

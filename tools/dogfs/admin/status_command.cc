@@ -75,6 +75,10 @@ void show_health(Output& output, const Health& health, const std::vector<std::st
                           counted(counters.directories, "directory", "directories"),
                           size_in_words(health.status.file_bytes),
                           counted(counters.blocks, "block")));
+  if (counters.held_bytes + counters.old_row_bytes > 0)
+    output.line(fmt::format("held     {} of shards and {} of metadata, by snapshots",
+                            size_in_words(counters.held_bytes),
+                            size_in_words(counters.old_row_bytes)));
   if (const auto& repair = health.group.repair; repair.repaired + repair.under_way > 0)
     output.line(fmt::format("repair   {} in flight, {} done since the leader was elected",
                             counted(repair.under_way, "block"), repair.repaired));

@@ -22,8 +22,10 @@ constexpr auto kCreatedPaths = std::to_array<std::string_view>(
 // Without these values, the commands show a setting instead of changing it, or skip a step.
 constexpr auto kNeverEmpty = std::to_array<std::string_view>(
     {"dogfs sum LOCAL", "dogfs find --name", "dogfs trash SECONDS", "dogfs trash restore --to",
-     "dogfs admin inline SIZE", "dogfs admin stand-ins STATE", "dogfs admin policy --policy",
-     "dogfs admin policy --content", "dogfs admin rescue --export"});
+     "dogfs mount --snapshot", "dogfs snapshot create NAME", "dogfs snapshot diff NAME",
+     "dogfs snapshot diff LATER", "dogfs snapshot restore NAME", "dogfs snapshot restore --to",
+     "dogfs snapshot schedule --keep", "dogfs admin inline SIZE", "dogfs admin stand-ins STATE",
+     "dogfs admin policy --policy", "dogfs admin policy --content", "dogfs admin rescue --export"});
 
 std::string flaw_of_created_path(const std::string& path) {
   const auto checked = check_on_this_machine(path);

@@ -55,6 +55,8 @@ const std::vector<CommandGroup> kCommandGroups{
                  "dogfs rm '/logs/*.log'"},
     {"dogfs trash", "dogfs trash 30d\n"
                     "dogfs trash list"},
+    {"dogfs snapshot", "dogfs snapshot create /photos monday\n"
+                       "dogfs snapshot restore /photos monday", "data/snapshots.md"},
     {"dogfs chmod", "dogfs chmod 0640 /photos/dog.jpg"},
     {"dogfs chown", "dogfs chown ada:staff /photos/dog.jpg"},
     {"dogfs label", "dogfs label /photos/dog.jpg header:Content-Type=image/jpeg"},
@@ -97,6 +99,14 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs trash restore", "dogfs trash restore /photos/dog.jpg"},
     {"dogfs import s3", "dogfs import s3 https://s3.example.org/photos --latest", "s3.md"},
     {"dogfs chunk inspect", "dogfs chunk inspect /srv/disk1/dogfs", "disaster.md"}}},
+  {"", "data/snapshots.md", {
+    {"dogfs snapshot create", "dogfs snapshot create /photos monday"},
+    {"dogfs snapshot list", "dogfs snapshot list /photos"},
+    {"dogfs snapshot diff", "dogfs snapshot diff /photos monday tuesday"},
+    {"dogfs snapshot restore", "dogfs snapshot restore /photos/dog.jpg monday\n"
+                               "dogfs snapshot restore /photos monday --to /photos-of-monday"},
+    {"dogfs snapshot delete", "dogfs snapshot delete /photos monday"},
+    {"dogfs snapshot schedule", "dogfs snapshot schedule /photos --every 1h --keep 24h,30d"}}},
   {"", "cluster.md", {
     {"dogfs cluster up", "dogfs cluster up --dir /tmp/dogs --secure --gateway\n"
                          "dogfs cluster up --dir /tmp/small --meta 1 --chunk 3 --policy rs-2-1"},

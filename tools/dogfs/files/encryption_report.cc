@@ -52,6 +52,9 @@ nlohmann::json encryption_json(const std::string& path, const EncryptionReport& 
                      {"unused_pack_bytes", report.unused_pack_bytes}};
   for (const RemainingKind& kind : kRemainingKinds)
     out["remaining"][kind.key] = files_json(report.remaining.*kind.member);
+  out["snapshots"] = nlohmann::json::array();
+  for (const metadata::TreeSnapshot& snapshot : report.snapshots)
+    out["snapshots"].push_back({{"path", snapshot.path}, {"name", snapshot.name}});
   out["packed"] = files_json(report.packed);
   out["packed"]["packs"] = report.packs;
   return out;
@@ -85,13 +88,18 @@ void print_remaining_copies(Output& output, const EncryptionReport& report) {
                             size_in_words(left.bytes), kind.advice));
     print_examples(output, left);
   }
+  if (!report.snapshots.empty())
+    output.line(
+        "  snapshots: they never change; delete them with: dogfs snapshot delete PATH NAME");
+  for (const metadata::TreeSnapshot& snapshot : report.snapshots)
+    output.line(fmt::format("    {} {}", printable(snapshot.path), snapshot.name));
   if (report.running_puts > 0)
     output.line(fmt::format("  running puts: {} in the cluster; run the command again after them",
                             report.running_puts));
   print_packs(output, report);
   output.line("  chunk servers: old blocks, until they are freed; see dogfs admin disks");
   output.line(
-      "  metadata servers: old bytes of inline files, until logs and snapshots are replaced");
+      "  metadata servers: old bytes of inline files, until logs and Raft snapshots are replaced");
   output.line("  elsewhere: copies in other directories, exports, backups, free space of disks");
 }
 

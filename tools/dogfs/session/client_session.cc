@@ -3,6 +3,9 @@
 #include <CLI/CLI.hpp>
 
 #include "nodes/client/client.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
+#include "nodes/transport/session.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/session/cluster_target.h"
 
@@ -16,9 +19,15 @@ void add_session_options(CLI::App& command, Output& output, std::string& cluster
 namespace {
 
 bool reads_stale = false;  // as the command line says of the one command that runs
+std::optional<metadata::TreeSnapshot> snapshot_to_read;  // likewise; only its name and a path
 
 // Who has no such method is of another kind, or older: then that is the mistake to be told.
 Task<Result<void>> run_with_metadata(Env& env, nodes::Client& client, ClientBody body) {
+  if (snapshot_to_read) {
+    CO_TRY(found, co_await nodes::find_tree_snapshot(client, snapshot_to_read->path,
+                                                     snapshot_to_read->name));
+    client.put_parts().session.set_snapshot(found.number);
+  }
   auto done = co_await body(env, client);
   if (done || !done.error().is(Code::kUnsupported)) co_return done;
   for (const auto& server : co_await client.metadata_status())
@@ -39,6 +48,10 @@ Error name_key(Error error, const std::optional<Profile>& profile,
 }
 
 }  // namespace
+
+void read_at_snapshot(std::string path, std::string name) {
+  snapshot_to_read = {.name = std::move(name), .path = std::move(path)};
+}
 
 void add_stale_option(CLI::App& command) {
   command.add_flag(

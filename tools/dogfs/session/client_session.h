@@ -20,6 +20,9 @@ void add_session_options(CLI::App& command, Output& output, std::string& cluster
 // --stale: what the command asks is answered without a leader, too.
 void add_stale_option(CLI::App& command);
 
+// --snapshot: the command reads the tree snapshot of this name that has the path.
+void read_at_snapshot(std::string path, std::string name);
+
 // Finds the cluster, runs the body with a client of it, reports the error and sets the exit code.
 void run_command(Output& output, const std::string& cluster, const ClientBody& body);
 // The same with this profile, in place of the user's.

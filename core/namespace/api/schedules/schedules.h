@@ -1,6 +1,6 @@
 #pragma once
 // Schedules: the snapshots that the cluster takes by itself, and the backups that it expects.
-// Plain values. The root group keeps a row for each (nodes/metadata/leader/schedules/README.md).
+// Plain values. The root group keeps a row for each (nodes/metadata/snapshots/schedules).
 
 #include <cstdint>
 #include <string>

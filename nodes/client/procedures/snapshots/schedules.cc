@@ -33,14 +33,19 @@ Task<Result<void>> record_backup_run(nodes::Client& client, metadata::RecordBack
   return change_schedules(client, std::move(run));
 }
 
+Task<Result<std::vector<metadata::Schedule>>> read_schedules(nodes::Client& client) {
+  CO_TRY(listed, co_await client.put_parts().session.query_for<metadata::ScheduleListing>(
+                     metadata::SchedulesQuery{}));
+  co_return std::move(listed.value.schedules);
+}
+
 Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client) {
   CO_TRY(status, co_await client.cluster_status());
   if (status.settings.cluster_version < metadata::kSnapshotsVersion) co_return std::move(status);
-  auto listed = co_await client.put_parts().session.query_for<metadata::ScheduleListing>(
-      metadata::SchedulesQuery{});
+  auto listed = co_await read_schedules(client);
   if (!listed && !listed.error().is(Code::kDenied)) co_return fail(listed.error());
-  if (!listed || listed->value.schedules.empty()) co_return std::move(status);
-  status.schedules = std::move(listed->value.schedules);
+  if (!listed || listed->empty()) co_return std::move(status);
+  status.schedules = *std::move(listed);
   CO_TRY(time, co_await client.cluster_time());
   status.schedules_at = time.stamp;
   co_return std::move(status);

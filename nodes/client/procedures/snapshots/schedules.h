@@ -15,6 +15,7 @@ Task<Result<void>> remove_schedule(nodes::Client& client, metadata::RemoveSchedu
 // Call it when a run begins and when it ends. Long texts are cut.
 Task<Result<void>> record_backup_run(nodes::Client& client, metadata::RecordBackupRun run);
 
+Task<Result<std::vector<metadata::Schedule>>> read_schedules(nodes::Client& client);
 // Client::cluster_status() with the schedules. A user is shown none.
 Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client);
 

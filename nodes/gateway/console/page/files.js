@@ -1,6 +1,6 @@
 // Files: the table of a folder, with the panel of the selection beside it.
 
-import { events } from './api.js';
+import { events, may } from './api.js';
 import { command, quoted } from './commands.js';
 import { Details } from './details.js';
 import { checkbox } from './dialogs.js';
@@ -8,7 +8,7 @@ import { actions, button, fill, h, iconButton, named, pageTitle, quiet, update, 
 import { download, makeFolder, removeEntries } from './file_actions.js';
 import { Listing, rightsAt, versioningOf } from './listing.js';
 import { notice } from './notices.js';
-import { join, last, parent, placeOf } from './paths.js';
+import { encoded, join, last, parent, placeOf } from './paths.js';
 import { following } from './status.js';
 import { Table } from './table.js';
 import { chooseUpload, uploadDropped } from './uploads.js';
@@ -29,7 +29,8 @@ export class Files {
     this.count = h('span', { class: 'quiet count' });
     fill(place, h('div', { class: 'browser' },
       h('div', { class: 'listing' }, pageTitle(last(this.path) || 'All files'),
-        h('div', { class: 'bar' }, this.breadcrumbs(), this.count, iconButton('refresh', 'Refresh', () => this.read()), h('a', { href: '#/trash' }, 'Trash')),
+        h('div', { class: 'bar' }, this.breadcrumbs(), this.count, iconButton('refresh', 'Refresh', () => this.read()),
+          may('ManageSnapshots') && h('a', { href: `#/snapshots${encoded(this.path)}` }, 'Snapshots'), h('a', { href: '#/trash' }, 'Trash')),
         h('div', { class: 'bar tools' }, this.search, this.tools), this.state, this.table.element),
       this.details.element));
     this.acceptDrops(place);

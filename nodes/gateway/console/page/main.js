@@ -13,6 +13,8 @@ import { findSession, showLogin } from './login.js';
 import { complain, notices } from './notices.js';
 import { last } from './paths.js';
 import { Security } from './security.js';
+import { SnapshotFiles } from './snapshots/snapshot_files.js';
+import { Snapshots } from './snapshots/snapshots.js';
 import { following, poll, pollMs, safety } from './status.js';
 import { measure } from './cluster/traffic.js';
 import { Trash } from './trash.js';
@@ -28,6 +30,8 @@ const places = {
   security: { title: 'Security', Place: Security, admin: true },
   activity: { title: 'Activity', Place: Activity },
   trash: { title: 'Trash', Place: Trash, tab: 'files' },
+  snapshots: { title: 'Snapshots', Place: Snapshots, tab: 'files', action: 'ManageSnapshots' },
+  snapshot: { title: 'Snapshot', Place: SnapshotFiles, tab: 'files', action: 'ManageSnapshots' },
 };
 const safetyLine = h('div', { class: 'safety', role: 'status' });
 const tabs = h('nav', { 'aria-label': 'Places' });

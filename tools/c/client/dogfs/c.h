@@ -117,12 +117,12 @@ dogfs_call* dogfs_append(dogfs_client* client, const char* path, const void* byt
 // --- Reading ---
 
 // The number says how many bytes dogfs_copy_bytes() has. A negative offset counts from the end.
-// Option: customer_key.
+// Options: customer_key, snapshot.
 dogfs_call* dogfs_get(dogfs_client* client, const char* path, int64_t offset, uint64_t length,
                       dogfs_options options);
 // Opens one version of a file. The number is a handle for any reads at once, and for dogfs_close().
 // The one entry has the size, and two opens with the same text and size read the same bytes.
-// The text differs for any two files, and after a write in place. Options: customer_key, and
+// The text differs for any two files, and after a write in place. Options: customer_key, snapshot,
 //   hold  a flag: keeps the bytes readable while the file is open, even if it is replaced
 dogfs_call* dogfs_open(dogfs_client* client, const char* path, dogfs_options options);
 // The number says how many bytes were read: fewer than `size` only at the end of the file.
@@ -148,6 +148,19 @@ dogfs_call* dogfs_copy(dogfs_client* client, const char* from, const char* to,
                        dogfs_options options);
 // Removes a file or an empty directory. Options: if_version, and the flag recursive.
 dogfs_call* dogfs_remove(dogfs_client* client, const char* path, dogfs_options options);
+
+// --- Snapshots ---
+
+// Reads take the name of a snapshot, and use the nearest at or above their path. "" is the present.
+dogfs_call* dogfs_stat_at(dogfs_client* client, const char* path, const char* snapshot);
+dogfs_call* dogfs_list_at(dogfs_client* client, const char* path, const char* snapshot,
+                          const char* after, size_t count);
+// Gives an entry for each snapshot at, above or below the path, the oldest first. The entry has the
+// snapshot's name and time, and its directory as link_target.
+dogfs_call* dogfs_list_snapshots(dogfs_client* client, const char* path);
+// Both are for administrators. The text may hold a warning.
+dogfs_call* dogfs_create_snapshot(dogfs_client* client, const char* path, const char* name);
+dogfs_call* dogfs_delete_snapshot(dogfs_client* client, const char* path, const char* name);
 
 #ifdef __cplusplus
 }

@@ -8,7 +8,7 @@
 
 from typing import TYPE_CHECKING
 
-from dogfs.client import Client, Entry, Range
+from dogfs.client import Client, Entry, Range, Snapshot
 from dogfs.errors import Killed, PreconditionFailed, Unavailable, UnknownOutcome
 from dogfs.files import Appender, RawReader, Reader, Writer
 
@@ -24,6 +24,7 @@ __all__ = [
     "Range",
     "RawReader",
     "Reader",
+    "Snapshot",
     "Unavailable",
     "UnknownOutcome",
     "Writer",

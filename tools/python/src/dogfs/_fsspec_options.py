@@ -18,7 +18,8 @@ _HINTS = {*TEXT, "block_size", "blocksize", "buffering", "cache_type", "cache_op
           "chunksize", "max_concurrency", "recursive", "maxdepth", "on_error", "auto_mkdir",
           "exist_ok", "content_type", "ContentType"}
 _PROTECTS_A_READ = re.compile(
-    r"^(if|sse|mode$)|.key|customer|version|generation|etag|checksum|verify|overwrite", re.I)
+    r"^(if|sse|mode$)|.key|customer|version|generation|etag|checksum|verify|overwrite|snapshot",
+    re.I)
 _PROTECTS_A_CHANGE = re.compile(
     r"acl|grant|perm|owner|crypt|kms|lock|retain|retention|hold|md5|sha\d|crc|match|exist|excl"
     r"|clobber|replace|replica|append|atomic|commit|condition|consisten|dry|compress", re.I)

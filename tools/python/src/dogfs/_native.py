@@ -127,6 +127,11 @@ CLIENT_FUNCTIONS: dict[str, tuple[Any, Sequence[Any]]] = {
     "rename": (Call, [_CLIENT, _TEXT, _TEXT, _OPTIONS]),
     "copy": (Call, [_CLIENT, _TEXT, _TEXT, _OPTIONS]),
     "remove": (Call, [_CLIENT, _TEXT, _OPTIONS]),
+    "stat_at": (Call, [_CLIENT, _TEXT, _TEXT]),
+    "list_at": (Call, [_CLIENT, _TEXT, _TEXT, _TEXT, c_size_t]),
+    "list_snapshots": (Call, [_CLIENT, _TEXT]),
+    "create_snapshot": (Call, [_CLIENT, _TEXT, _TEXT]),
+    "delete_snapshot": (Call, [_CLIENT, _TEXT, _TEXT]),
 }
 
 
@@ -140,7 +145,8 @@ def load(name: str, directory: pathlib.Path | None,
         place = str(directory / name)
     library = ctypes.CDLL(place)
     entry_size = getattr(library, "dogfs_entry_size", None)
-    if entry_size is None or entry_size() < ctypes.sizeof(CEntry):
+    if (entry_size is None or entry_size() < ctypes.sizeof(CEntry)
+            or not all(hasattr(library, f"dogfs_{short}") for short in functions)):
         raise OSError(f"{place} is older than this package")
     own_call = type("Call", (Call,), {"library": library})
     for short, (result, arguments) in functions.items():

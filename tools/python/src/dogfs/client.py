@@ -42,6 +42,15 @@ class Entry:
         return datetime.datetime.fromtimestamp(self.modified_ns / 1e9, datetime.UTC)
 
 
+@dataclasses.dataclass(frozen=True, slots=True)
+class Snapshot:
+    """A directory and all below it, as they were at one moment."""
+
+    path: str
+    name: str
+    created: datetime.datetime
+
+
 class Range(NamedTuple):
     """A part of a file. A negative offset counts from the end; no length reaches the end."""
 
@@ -107,6 +116,7 @@ class Client:
 
     _options: dict[str, _native.Option] | None  # None for a simulated cluster's own clients
     _connection: _native.Connection | None  # None if the client was made during a simulated test
+    _snapshot: str | None = None
 
     def __init__(self, cluster: Path | None = None, *, access_key: str | None = None,
                  secret_key: str | None = None, profile: Path | None = None,
@@ -151,6 +161,9 @@ class Client:
 
     def _begin(self, function: str, path: str, *arguments: object) -> _native.Call:
         return self._connect().begin(function, _native.encoded(path), *arguments)
+
+    def _check_writable(self, path: str) -> None:
+        """The view of a snapshot raises here."""
 
     def _change(self, function: str, path: Path, *arguments: object) -> str:
         path = _absolute(path)
@@ -225,7 +238,7 @@ class Client:
             raise ValueError(f"the length cannot be negative, and is {length}")
         offset = max(-_OFFSET_MAX, min(operator.index(wanted.offset), _OFFSET_MAX))
         return self._begin("get", _absolute(wanted.path), offset, min(length, _OFFSET_MAX),
-                           _native.options(customer_key=_hex(key)))
+                           _native.options(customer_key=_hex(key), snapshot=self._snapshot))
 
     def get(self, path: Path, offset: int = 0, length: int | None = None, *,
             customer_key: bytes | None = None) -> bytes:
@@ -273,6 +286,8 @@ class Client:
         if wrong := options.keys() - _OPTIONS_OF_MODES[kind]:
             raise TypeError(f"the mode {mode!r} takes no option {min(wrong)!r}; its options are: "
                             + ", ".join(_OPTIONS_OF_MODES[kind]))
+        if kind != "r":
+            self._check_writable(_absolute(path))
         if kind == "x":
             options["if_absent"] = True
         file: Any
@@ -301,7 +316,8 @@ class Client:
                  customer_key: bytes | None = None) -> RawReader:
         """As open(), without a buffer: each read fetches only its own bytes."""
         return RawReader(self._connect, _absolute(path),
-                         {"hold": hold, "customer_key": _hex(customer_key)})
+                         {"hold": hold, "customer_key": _hex(customer_key),
+                          "snapshot": self._snapshot})
 
     def stat(self, path: Path) -> Entry:
         """For a conditional write, ask for the version before you read the bytes."""
@@ -365,6 +381,30 @@ class Client:
     def remove(self, path: Path, *, recursive: bool = False, if_version: str | None = None) -> None:
         """Remove a file or an empty directory, or with `recursive` a whole tree."""
         self._change("remove", path, _native.options(recursive=recursive, if_version=if_version))
+
+    def create_snapshot(self, path: Path, name: str) -> None:
+        """Keep a directory as it is now. For administrators."""
+        if warning := self._change("create_snapshot", path, _native.encoded(name)):
+            warnings.warn(warning, RuntimeWarning, stacklevel=2)
+
+    def delete_snapshot(self, path: Path, name: str) -> None:
+        """Present files do not change. For administrators."""
+        self._change("delete_snapshot", path, _native.encoded(name))
+
+    def snapshots(self, path: Path = "/") -> list[Snapshot]:
+        """The snapshots at, above and below a path, the oldest first."""
+        path = _absolute(path)
+        with self._begin("list_snapshots", path) as call:
+            return [Snapshot(entry.link_target or "/", entry.name, entry.modified)
+                    for entry in map(_entry, call.wait(path).entries())]
+
+    def at_snapshot(self, name: str) -> "Client":
+        """A read-only client that reads each path in the nearest snapshot of this name.
+
+        It shares this client's connection, and ends with it.
+        """
+        from dogfs._snapshot_view import SnapshotView
+        return SnapshotView(self, name)
 
 
 def _checked(at_once: int) -> int:

@@ -140,6 +140,7 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
     The first options are those of dogfs.Client, or `client` is a client to use. `policy`, `key` and
     `customer_key` apply to every file, unless a call names others. Nothing is cached. Results spell
     a path as it was given, with or without its first slash, since pyarrow compares the two.
+    With `snapshot`, the file system is read-only, and shows the snapshots of that name.
     """
 
     protocol = "dogfs"
@@ -150,11 +151,12 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def __init__(self, cluster: Path | None = None, *, access_key: str | None = None,
                  secret_key: str | None = None, profile: Path | None = None, timeout: float = 10,
                  client: Client | None = None, policy: str | None = None, key: str | None = None,
-                 customer_key: bytes | str | None = None, **others: Any) -> None:
+                 customer_key: bytes | str | None = None, snapshot: str | None = None,
+                 **others: Any) -> None:
         if unknown := others.keys() - _IGNORED_OPTIONS:
             raise TypeError(f"DogFS has no storage option {min(unknown)!r}; the options are: "
                             "cluster, access_key, secret_key, profile, timeout, client, policy, "
-                            "key, customer_key")
+                            "key, customer_key, snapshot")
         if client is not None and (cluster or access_key or secret_key or profile):
             raise TypeError("give either a client, or a cluster and a key, not both")
         super().__init__()
@@ -163,6 +165,7 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
             "profile": profile, "timeout": timeout}
         self._variables_of_client = None if client else self._variables
         self._client = client or self._shared_client()
+        self._snapshot = snapshot
         self._cluster = os.fspath(cluster or "")
         if client is None:
             address = self._cluster or os.environ.get("DOGFS_CLUSTER", "")
@@ -189,7 +192,7 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
         """fsspec caches file systems, so a closed client is replaced, unless the caller gave it."""
         if self._client.closed and self._variables_of_client == self._variables:
             self._client = self._shared_client()
-        return self._client
+        return self._client if self._snapshot is None else self._client.at_snapshot(self._snapshot)
 
     @client.setter
     def client(self, client: Client) -> None:

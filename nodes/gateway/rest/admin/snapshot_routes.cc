@@ -1,0 +1,113 @@
+// Tree snapshots over REST. Their files are for the root key; users read them through S3.
+
+#include <nlohmann/json.hpp>
+
+#include "core/namespace/api/path.h"
+#include "core/namespace/api/reserved_names.h"
+#include "nodes/client/procedures/snapshots/schedules.h"
+#include "nodes/client/procedures/snapshots/snapshot_restore.h"
+#include "nodes/client/snapshots/snapshot_parts.h"
+#include "nodes/gateway/rest/files/places.h"
+#include "nodes/gateway/rest/handlers.h"
+#include "nodes/gateway/rest/json.h"
+#include "nodes/health/schedules.h"
+
+namespace dogfs::nodes::rest {
+namespace {
+
+// `of` tells the snapshot from one of the same name that lies nearer to the file.
+Task<Result<metadata::TreeSnapshot>> snapshot_for_root(RestCall& call, std::string of,
+                                                       std::string name) {
+  if (!call.caller.root)
+    co_return fail(Code::kDenied,
+                   "only the root key may use the files of a snapshot here; read them through S3, "
+                   "in the bucket BUCKET--snap-NAME");
+  CO_TRY_VOID(metadata::check_snapshot_name(name));
+  co_return co_await find_tree_snapshot(call.client, std::move(of), std::move(name));
+}
+
+}  // namespace
+
+Task<Result<void>> list_snapshots(RestCall& call) {
+  CO_TRY_VOID(co_await call.exchange.reserve(4 * kListingMemory));
+  CO_TRY(parts, co_await snapshot_parts(call.client, call.parameter("path", "/")));
+  CO_TRY(status, co_await procedures::status_with_schedules(call.client));
+  nlohmann::json answer{{"snapshots", nlohmann::json::array()},
+                        {"schedules", nlohmann::json::array()},
+                        {"held_bytes", status.counters.held_bytes},
+                        {"metadata_bytes", status.counters.old_row_bytes}};
+  for (const SnapshotPart& part : parts)
+    answer["snapshots"].push_back(snapshot_json(part.snapshot, time_text));
+  for (const metadata::Schedule& schedule : status.schedules)
+    answer["schedules"].push_back(schedule_json(schedule, status.schedules_at, time_text));
+  co_return co_await call.answer(std::move(answer));
+}
+
+Task<Result<void>> create_snapshot(RestCall& call) {
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(path, text_of(body, "path"));
+  CO_TRY(name, text_of(body, "name"));
+  CO_TRY_VOID(metadata::parse_path(path));
+  call.exchange.request().note->path = path;
+  CO_TRY(made, co_await create_tree_snapshot(call.client, {path, name}));
+  co_return co_await call.answer(snapshot_json(
+      {.name = name, .path = path, .created = made.created, .unsealed_files = made.unsealed_files},
+      time_text));
+}
+
+Task<Result<void>> delete_snapshot(RestCall& call) {
+  const std::string path = call.parameter("path");
+  const std::string name = call.parameter("name");
+  CO_TRY_VOID(metadata::parse_path(path));
+  call.exchange.request().note->path = path;
+  CO_TRY_VOID(co_await delete_named_snapshot(call.client, path, name));
+  co_return co_await call.answer({{"path", path}, {"name", name}});
+}
+
+Task<Result<void>> list_snapshot_files(RestCall& call) {
+  const std::string path = call.parameter("path", "/");
+  CO_TRY(snapshot,
+         co_await snapshot_for_root(call, call.parameter("of", path), call.parameter("name")));
+  CO_TRY(limit, call.number("limit", limits::kListPageMax, limits::kListPageMax));
+  CO_TRY_VOID(co_await call.exchange.reserve(kListingMemory));
+  const auto then = call.client.at_snapshot(snapshot.number);
+  CO_TRY(page, co_await then->list(path, call.parameter("after"), limit));
+  nlohmann::json answer{{"entries", nlohmann::json::array()},
+                        {"more", page.listing.more},
+                        {"last", call.parameter("after")}};
+  for (const metadata::ListEntry& entry : page.listing.entries) {
+    answer["last"] = entry.name;
+    if (!metadata::is_bookkeeping(path_in(path, entry.name)))
+      answer["entries"].push_back(entry_json(entry.name, entry.attributes));
+  }
+  co_return co_await call.answer(std::move(answer));
+}
+
+Task<Result<void>> restore_snapshot_file(RestCall& call) {
+  CO_TRY(body, co_await call.read_json());
+  CO_TRY(path, text_of(body, "path"));
+  CO_TRY(name, text_of(body, "name"));
+  const std::string to = body.value("to", path);
+  CO_TRY_VOID(metadata::parse_path(to));
+  call.exchange.request().note->path = to;
+  CO_TRY(snapshot, co_await snapshot_for_root(call, body.value("of", path), name));
+  const auto then = call.client.at_snapshot(snapshot.number);
+  CO_TRY(source, co_await then->attributes(path));
+  if (source.kind == metadata::EntryKind::kDirectory)
+    co_return fail(Code::kPrecondition,
+                   "{} is a directory; restore it with: dogfs snapshot restore",
+                   metadata::shown(path));
+  CO_TRY(present, co_await attributes_at(call, to));
+  if (present && !flag_of(body, "replace"))
+    co_return fail(Code::kExists, "{} exists; replace it, or give another path",
+                   metadata::shown(to));
+  CO_TRY(done, co_await procedures::restore_tree_snapshot(
+                   call.env, call.client,
+                   {.snapshot = snapshot, .path = path, .to = to, .removes = false}));
+  if (done.failure) co_return fail(*done.failure);
+  nlohmann::json answer{{"path", to}};
+  if (done.saved) answer["saved"] = done.saved->name;
+  co_return co_await call.answer(std::move(answer));
+}
+
+}  // namespace dogfs::nodes::rest

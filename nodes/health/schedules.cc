@@ -1,0 +1,97 @@
+#include "nodes/health/schedules.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "core/base/words.h"
+#include "core/namespace/api/path.h"
+#include "nodes/client/client.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr uint64_t kScheduleGraceSecondsMin = 60;
+
+bool is_of_backup(const metadata::Schedule& schedule) {
+  return schedule.kind == metadata::ScheduleKind::kBackup;
+}
+
+const char* schedule_kind_name(const metadata::Schedule& schedule) {
+  return is_of_backup(schedule) ? "backup" : "snapshot";
+}
+
+// A date in the future came from a wrong clock, and must not hide failures until then.
+uint64_t seconds_without_success(const metadata::Schedule& schedule, WallTime now) {
+  const WallTime last = schedule.succeeded == WallTime() ? schedule.since : schedule.succeeded;
+  return static_cast<uint64_t>(std::max(now, last).seconds() - std::min(now, last).seconds());
+}
+
+}  // namespace
+
+bool is_overdue(const metadata::Schedule& schedule, WallTime now) {
+  const uint64_t every = schedule.every_seconds;
+  return every > 0 && seconds_without_success(schedule, now) >
+                          every + std::max(every / 2, kScheduleGraceSecondsMin);
+}
+
+std::vector<Finding> schedule_findings(const ClusterStatus& status) {
+  std::vector<Finding> out;
+  for (const metadata::Schedule& schedule : status.schedules) {
+    if (!is_overdue(schedule, status.schedules_at)) continue;
+    std::string what = fmt::format(
+        "the {} of {} is due every {}, and has not succeeded for {}", schedule_kind_name(schedule),
+        metadata::shown(schedule.name), seconds_in_words(schedule.every_seconds),
+        seconds_in_words(seconds_without_success(schedule, status.schedules_at)));
+    if (!schedule.failure.empty()) what += ": " + schedule.failure;
+    if (is_of_backup(schedule))
+      out.push_back({"BACKUP_OVERDUE", false, std::move(what),
+                     "check the timer or job that runs the backup. If it is no longer wanted: "
+                     "dogfs snapshot schedule --remove-backup NAME"});
+    else
+      out.push_back({"SNAPSHOT_OVERDUE", false, std::move(what),
+                     "remove the cause; the leader keeps trying. If the schedule is no longer "
+                     "wanted: dogfs snapshot schedule PATH --remove"});
+  }
+  return out;
+}
+
+void describe_schedules(const ClusterStatus& status, Metrics& metrics) {
+  metrics.add("dogfs_tree_snapshot_held_bytes", "Shards that only tree snapshots need.",
+              status.counters.held_bytes);
+  metrics.add("dogfs_tree_snapshot_metadata_bytes", "Old rows that tree snapshots keep in memory.",
+              status.counters.old_row_bytes);
+  for (const metadata::Schedule& schedule : status.schedules) {
+    const std::string labels = metric_label("kind", schedule_kind_name(schedule)) + ',' +
+                               metric_label("name", schedule.name);
+    metrics.add("dogfs_schedule_overdue", "1 when a scheduled snapshot or backup is overdue.",
+                is_overdue(schedule, status.schedules_at), labels);
+    metrics.add("dogfs_schedule_failed", "1 when its last run has failed.",
+                !schedule.failure.empty(), labels);
+    metrics.add("dogfs_schedule_success_timestamp_seconds", "Its last complete run; 0: none.",
+                static_cast<uint64_t>(schedule.succeeded.seconds()), labels);
+  }
+}
+
+nlohmann::json schedule_json(const metadata::Schedule& schedule, WallTime now, TimeAsText as_text) {
+  nlohmann::json out{{"kind", schedule_kind_name(schedule)},    {"name", schedule.name},
+                     {"every_seconds", schedule.every_seconds}, {"keep", schedule.keep},
+                     {"overdue", is_overdue(schedule, now)},    {"failure", schedule.failure}};
+  if (schedule.succeeded != WallTime()) out["succeeded"] = as_text(schedule.succeeded);
+  return out;
+}
+
+nlohmann::json snapshot_json(const metadata::TreeSnapshot& snapshot, TimeAsText as_text) {
+  constexpr std::array kOrigins{"manual", "schedule", "restore", "backup", "export"};
+  nlohmann::json out{{"path", snapshot.path},
+                     {"name", snapshot.name},
+                     {"created", as_text(snapshot.created)},
+                     {"origin", kOrigins.at(std::to_underlying(snapshot.origin))},
+                     {"unsealed_files", snapshot.unsealed_files}};
+  if (snapshot.keep_until) out["keep_until"] = as_text(*snapshot.keep_until);
+  return out;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,25 @@
+#pragma once
+// The health rule for scheduled snapshots and backups, and the figures of tree snapshots as JSON
+// and as metrics. The status comes from procedures::status_with_schedules(). Pure.
+
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "core/base/metrics.h"
+#include "core/namespace/api/schedules/schedules.h"
+#include "core/namespace/api/snapshots/tree_snapshots.h"
+#include "nodes/health/health.h"
+
+namespace dogfs::nodes {
+
+// No run has succeeded for the interval, and then for half of it or a minute, whichever is longer.
+bool is_overdue(const metadata::Schedule& schedule, WallTime now);
+std::vector<Finding> schedule_findings(const ClusterStatus& status);
+void describe_schedules(const ClusterStatus& status, Metrics& metrics);
+
+using TimeAsText = std::string (*)(WallTime);
+nlohmann::json schedule_json(const metadata::Schedule& schedule, WallTime now, TimeAsText as_text);
+nlohmann::json snapshot_json(const metadata::TreeSnapshot& snapshot, TimeAsText as_text);
+
+}  // namespace dogfs::nodes

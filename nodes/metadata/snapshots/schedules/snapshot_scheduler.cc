@@ -1,0 +1,120 @@
+#include "nodes/metadata/snapshots/schedules/snapshot_scheduler.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutation.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/api/schedules/dated_name.h"
+#include "core/namespace/api/schedules/keep_rules.h"
+#include "core/namespace/rules/cluster/schedules.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr uint64_t kScheduleRetrySeconds = 30;
+constexpr int64_t kScheduleSkewSeconds = 60;
+
+// A date far in the future came from a wrong clock, and must not stop the schedule.
+bool is_snapshot_due(const metadata::Schedule& schedule, WallTime last, WallTime now) {
+  const auto every = static_cast<int64_t>(schedule.every_seconds);
+  return now.seconds() / every > last.seconds() / every ||
+         last.seconds() > now.seconds() + std::min(every, kScheduleSkewSeconds);
+}
+
+struct ScheduledSeries {
+  std::vector<metadata::SnapshotNumber> numbers;
+  std::vector<WallTime> dates;
+};
+
+std::map<std::string, ScheduledSeries> scheduled_series(const metadata::Tables& tables) {
+  std::map<std::string, ScheduledSeries> by_path;
+  for (const auto& [number, record] : tables.snapshots().records) {
+    // Mutant M4605: retention also deletes the snapshots that people have taken.
+    const bool counts = record.origin == metadata::SnapshotOrigin::kSchedule || MUTANT("M4605");
+    if (!counts || !record.directory) continue;
+    ScheduledSeries& series = by_path[record.path];
+    series.numbers.push_back(number);
+    series.dates.push_back(record.created);
+  }
+  return by_path;
+}
+
+}  // namespace
+
+Duration SnapshotScheduler::pause() const { return 1s; }
+
+void SnapshotScheduler::row_changed(const metadata::key::Parsed& key, std::string_view /*value*/,
+                                    int /*sign*/) {
+  if (key.tag == metadata::Tag::kSchedule) outdated_ = true;
+}
+
+void SnapshotScheduler::read_schedules() {
+  if (!std::exchange(outdated_, false)) return;
+  schedules_ = metadata::stored_schedules(group_.state().tables());
+  std::erase_if(schedules_, [](const metadata::Schedule& schedule) {
+    return schedule.kind != metadata::ScheduleKind::kSnapshots;
+  });
+  may_have_surplus_ = !schedules_.empty();
+}
+
+Task<> SnapshotScheduler::turn(Term /*term*/) {
+  if (group_.state().tables().settings().importing) co_return;
+  read_schedules();
+  std::erase_if(retry_at_, [this](const auto& retry) { return retry.second <= env_.now(); });
+  for (const metadata::Schedule& schedule : schedules_) {
+    if (retry_at_.contains(schedule.name) ||
+        !is_snapshot_due(schedule, schedule.succeeded, group_.time()))
+      continue;
+    co_await take(schedule);
+    if (!in_term()) co_return;
+  }
+  read_schedules();
+  if (may_have_surplus_) co_await delete_surplus();
+}
+
+Task<> SnapshotScheduler::take(metadata::Schedule schedule) {
+  metadata::RecordSnapshotRun run{.directory = schedule.name};
+  // The last leader may have died between a snapshot and its record.
+  const auto dates = scheduled_series(group_.state().tables())[schedule.name].dates;
+  if (!dates.empty()) run.taken = dates.back();
+  if (is_snapshot_due(schedule, run.taken, group_.time())) {
+    const auto made = co_await taker_.create({.path = schedule.name,
+                                              .name = metadata::dated_name("auto", group_.time()),
+                                              .origin = metadata::SnapshotOrigin::kSchedule});
+    if (!in_term()) co_return;
+    if (made)
+      run.taken = made->created;
+    else
+      run.failure = made.error().message.substr(0, metadata::kScheduleTextBytesMax);
+  }
+  if (!run.failure.empty()) {
+    retry_at_[schedule.name] =
+        env_.now() + std::chrono::seconds(std::min(schedule.every_seconds, kScheduleRetrySeconds));
+    // Mutant M4606: a schedule stops after its first failure.
+    if (MUTANT("M4606")) retry_at_[schedule.name] = kNever;
+    if (run.failure == schedule.failure) co_return;
+    env_.log().warning("the scheduled snapshot of {} has failed: {}",
+                       metadata::shown(schedule.name), run.failure);
+  }
+  (void)co_await group_.propose(std::move(run));  // without it, the schedule stays due
+}
+
+Task<> SnapshotScheduler::delete_surplus() {
+  const auto trusted = group_.trusted_time();
+  if (!trusted) co_return;
+  may_have_surplus_ = false;
+  auto by_path = scheduled_series(group_.state().tables());
+  for (const metadata::Schedule& schedule : schedules_) {
+    const ScheduledSeries& series = by_path[schedule.name];
+    if (!series.dates.empty() && series.dates.back() > *trusted) may_have_surplus_ = true;
+    const metadata::KeepRules rules = *metadata::parse_keep_rules(schedule.keep);
+    for (const size_t index : metadata::unkept(rules, series.dates, *trusted)) {
+      if (!co_await taker_.remove(series.numbers[index])) may_have_surplus_ = true;
+      if (!in_term() || outdated_) co_return;  // the schedule may keep more by now
+    }
+  }
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,40 @@
+#pragma once
+// SnapshotScheduler: the root group's leader takes the scheduled tree snapshots, and deletes those
+// that their schedule no longer keeps (README.md). Owned by the GroupReplica; one thread.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "nodes/metadata/leader/leader_loop.h"
+#include "nodes/metadata/snapshots/snapshot_taker.h"
+
+namespace dogfs::nodes {
+
+class SnapshotSchedulerTerm {
+ protected:
+  std::vector<metadata::Schedule> schedules_;
+  bool outdated_ = true;                     // their rows have changed since they were read
+  bool may_have_surplus_ = true;             // of snapshots
+  std::map<std::string, Instant> retry_at_;  // by the paths whose last snapshot has failed
+};
+
+class SnapshotScheduler final : public LeaderLoopWith<SnapshotSchedulerTerm>, RowFollower {
+ public:
+  SnapshotScheduler(Env& env, MetadataGroup& group, SnapshotTaker& taker)
+      : LeaderLoopWith(env, group), RowFollower(group), taker_(taker) {}
+
+ private:
+  Task<> turn(Term term) override;
+  Duration pause() const override;
+  void row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) override;
+  void rows_replaced() override { outdated_ = true; }
+
+  void read_schedules();
+  Task<> take(metadata::Schedule schedule);
+  Task<> delete_surplus();
+
+  SnapshotTaker& taker_;
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,163 @@
+// The operator who restores tree snapshots and watches two schedules while faults come.
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "nodes/client/procedures/snapshots/schedules.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/snapshot_parts.h"
+#include "nodes/transport/session.h"
+#include "sim/check/s3/object_paths.h"
+#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/workloads/restores/restore_trial.h"
+#include "sim/run/workloads/workload.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr size_t kScheduledKept = 2;
+
+class RestoreLoad final : public WorkloadRun {
+ public:
+  explicit RestoreLoad(const RunContext& run) : run_(run) {}
+
+  void start() override {
+    open_desk(run_.machines, "restorer", [this](Desk desk) { return work(desk); });
+  }
+  void stop() override { stopping_ = true; }
+  std::optional<Violation> unsettled() const override {
+    if (awaited_.empty()) return std::nullopt;
+    return Violation{Oracle::kLiveness, "the restorer waits in vain for " + awaited_};
+  }
+  void count(Tally& tally) const override {
+    for (const auto& [name, value] : tally_) tally[name] = value;
+  }
+
+ private:
+  using Numbers = std::set<metadata::SnapshotNumber>;
+
+  Task<> work(Desk desk) {
+    while (!co_await set_schedules(desk)) co_await desk.env.sleep(1s);
+    for (uint64_t round = 0; !stopping_; ++round) {
+      const auto tried = co_await run_restore_trial(
+          {desk, fmt::format("{}/{}", top_, round), run_.machines.random("restores", round),
+           run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0, run_.violations,
+           tally_});
+      if (!tried) desk.env.log().info("a trial of a restore ends early: {}", tried.error());
+      (void)co_await judge_schedules(desk);
+      co_await desk.env.sleep(run_.scenario.restore_every);
+    }
+    awaited_ = "new scheduled snapshots, and the deletion of old snapshots";
+    while (!co_await judge_schedules(desk)) co_await desk.env.sleep(1s);
+    const size_t seen = seen_[pruned_].size();
+    while (!(co_await judge_schedules(desk)).value_or(false) || seen_[pruned_].size() == seen ||
+           seen_[unpruned_].empty())
+      co_await desk.env.sleep(1s);
+    tally_["scheduled_snapshots"] = seen_[pruned_].size() + seen_[unpruned_].size();
+    awaited_ = "the deletion of its snapshots";
+    while (!co_await clean_up(desk)) co_await desk.env.sleep(1s);
+    awaited_.clear();
+  }
+
+  // The first schedule fails until its directory comes.
+  Task<Result<void>> set_schedules(Desk desk) {
+    nodes::Client& client = desk.client;
+    CO_TRY_VOID(
+        co_await client.put_parts().session.execute(metadata::ScheduleSnapshots{unpruned_, 15}));
+    co_await desk.env.sleep(1500ms);
+    for (const std::string& path : {unpruned_, pruned_})
+      CO_TRY_VOID(co_await client.make_directory(path, true, std::nullopt));
+    const auto manual = co_await nodes::create_tree_snapshot(client, {pruned_, "manual"});
+    if (!manual && !manual.error().is(Code::kExists)) co_return fail(manual.error());
+    co_return co_await procedures::schedule_snapshots(client,
+                                                      {pruned_, 6, std::to_string(kScheduledKept)});
+  }
+
+  // True: no snapshot is left over.
+  Task<Result<bool>> judge_schedules(Desk desk) {
+    CO_TRY(time, co_await desk.client.cluster_time());
+    CO_TRY(parts, co_await nodes::snapshot_parts(desk.client, top_));
+    std::map<std::string, Numbers> present;
+    bool has_manual = false;
+    size_t counted = 0;
+    for (const auto& [snapshot, top] : parts) {
+      has_manual = has_manual || (snapshot.path == pruned_ && snapshot.name == "manual");
+      if (snapshot.origin != metadata::SnapshotOrigin::kSchedule) continue;
+      present[snapshot.path].insert(snapshot.number);
+      seen_[snapshot.path].insert(snapshot.number);
+      counted += snapshot.path == pruned_ && snapshot.created <= time.trusted ? 1 : 0;
+    }
+    Numbers newest = seen_[pruned_];
+    while (newest.size() > kScheduledKept) newest.erase(newest.begin());
+    if (!has_manual)
+      run_.violations.add(Oracle::kExpiry, "a schedule has deleted a manual snapshot");
+    if (present[unpruned_] != seen_[unpruned_])
+      run_.violations.add(Oracle::kExpiry, "a schedule without retention has deleted a snapshot");
+    if (!std::ranges::includes(present[pruned_], newest))
+      run_.violations.add(Oracle::kExpiry, "a schedule has deleted a snapshot that it must keep");
+    co_return counted <= kScheduledKept;
+  }
+
+  Task<Result<void>> clean_up(Desk desk) {
+    for (const std::string& path : {unpruned_, pruned_}) {
+      auto removed = co_await procedures::remove_schedule(desk.client, {.name = path});
+      if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
+    }
+    // The leader takes one snapshot at a time, so none is in flight after this one.
+    const auto last = co_await nodes::create_tree_snapshot(desk.client, {top_, "last"});
+    if (!last && !last.error().is(Code::kExists)) co_return fail(last.error());
+    CO_TRY(parts, co_await nodes::snapshot_parts(desk.client, top_));
+    for (const auto& [snapshot, top] : parts)
+      if (snapshot.path != "/")
+        CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot.number));
+    co_return Result<void>();
+  }
+
+  const RunContext& run_;
+  const std::string top_{model::kRestoresDirectory};
+  const std::string pruned_ = top_ + "/pruned";
+  const std::string unpruned_ = top_ + "/unpruned";
+  std::map<std::string, Numbers> seen_;  // scheduled snapshots, by path
+  std::string awaited_ = "the end of its trials";
+  Tally tally_;
+  bool stopping_ = false;
+};
+
+// Runs with mounts are preferred, since only they have links.
+void redraw_with_restores(uint64_t seed, Scenario& scenario) {
+  Random random = Random(seed).fork("restores");
+  if (scenario.cluster.older_build || scenario.cluster.groups.names > 0) return;
+  if (random.chance(1, scenario.mounts.clients + scenario.mixed.clients > 0 ? 4 : 12))
+    scenario.restore_every = draw_duration(random, 3s, 7s);
+}
+
+std::vector<Mutant> restore_mutants() {
+  const std::vector<Oracle> restored{Oracle::kDurability};
+  return {
+      {"M4600",
+       "a schedule without retention deletes snapshots",
+       {Oracle::kExpiry},
+       "restores_judged"},
+      {"M4601", "a clone loses its owners", restored, "restores_judged"},
+      {"M4602", "a restore compares only lengths and times", restored, "restores_judged"},
+      {"M4603", "a restore skips a failed name silently", restored, "restores_judged"},
+      {"M4604", "a restore separates hard links", restored, "restores_with_links"},
+      {"M4605", "retention deletes manual snapshots", {Oracle::kExpiry}, "restores_judged"},
+      {"M4606", "a schedule stops after a failure", {Oracle::kLiveness}, "restores_judged"},
+  };
+}
+
+}  // namespace
+
+WorkloadKind restores_workload() {
+  return {
+      .name = "the restores and schedules",
+      .is_in = [](const Scenario& scenario) { return scenario.restore_every > 0s; },
+      .make = make_workload<RestoreLoad>,
+      .redraw = redraw_with_restores,
+      .floors = {{"restores_judged", 200}, {"restores_cut_off", 20}, {"scheduled_snapshots", 200}},
+      .mutants = {restore_mutants()}};
+}
+
+}  // namespace dogfs::sim

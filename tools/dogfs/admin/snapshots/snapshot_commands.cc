@@ -1,0 +1,211 @@
+#include "tools/dogfs/admin/snapshots/snapshot_commands.h"
+
+#include <utility>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "core/base/words.h"
+#include "core/env/env.h"
+#include "core/http/date.h"
+#include "core/namespace/api/schedules/dated_name.h"
+#include "nodes/client/procedures/snapshots/snapshot_restore.h"
+#include "nodes/client/snapshots/snapshot_parts.h"
+#include "nodes/health/schedules.h"
+#include "tools/dogfs/cli/text/entry_text.h"
+#include "tools/dogfs/cli/text/quantity.h"
+#include "tools/dogfs/cli/text/table.h"
+#include "tools/dogfs/session/client_command.h"
+#include "tools/dogfs/transfer/remote_files.h"
+#include "tools/dogfs/transfer/remote_path.h"
+
+namespace dogfs::tool {
+namespace {
+
+constexpr int64_t kKeptSecondsMax = int64_t{100} * 366 * 86'400;
+
+// Which fields count depends on the command.
+struct TreeSnapshotRequest {
+  std::string cluster;
+  std::string path;
+  std::string name;
+  std::string later;
+  std::vector<std::string> names;
+  std::optional<std::string> keep_until;
+};
+
+// A bare number is refused: "2027" would mean a time span, which nobody could take back.
+Result<WallTime> parse_keep_until(const std::string& text, WallTime now) {
+  auto until = http::parse_iso_date(text.contains('T') ? text : text + "T00:00:00Z");
+  const auto span = parse_age(text, 's');
+  if (span && text.back() > '9' && std::cmp_less_equal(*span, kKeptSecondsMax))
+    until = now.seconds() + static_cast<int64_t>(*span);
+  if (until && *until > now.seconds() && *until <= now.seconds() + kKeptSecondsMax)
+    return WallTime{*until * 1'000'000'000};
+  return fail(Code::kInvalid,
+              "--keep-until {} is not within the next 100 years; give a date such as 2040-01-31, "
+              "or a time span such as 90d",
+              metadata::shown(text));
+}
+
+Task<Result<void>> create_snapshot_as_asked(Context context, TreeSnapshotRequest request) {
+  CO_TRY(path, remote_path(request.path));
+  metadata::CreateTreeSnapshot wanted{path, request.name};
+  if (wanted.name.empty()) wanted.name = metadata::dated_name("manual", context.env.wall_now());
+  if (request.keep_until) {
+    CO_TRY(now, co_await context.client.cluster_time());
+    CO_TRY(until, parse_keep_until(*request.keep_until, now.stamp));
+    wanted.keep_until = until;
+  }
+  CO_TRY(made, co_await nodes::create_tree_snapshot(context.client, wanted));
+  context.output.object(nodes::snapshot_json({.name = wanted.name,
+                                              .path = path,
+                                              .created = made.created,
+                                              .keep_until = wanted.keep_until,
+                                              .unsealed_files = made.unsealed_files},
+                                             utc));
+  context.output.line(printable(fmt::format("created snapshot {} of {}", wanted.name, path)));
+  if (made.unsealed_files > 0)
+    context.output.note(
+        fmt::format("the snapshot lacks the last appended records of {}; see: dogfs status",
+                    counted(made.unsealed_files, "file")));
+  co_return Result<void>();
+}
+
+Task<Result<void>> print_tree_snapshots(Context context, TreeSnapshotRequest request) {
+  CO_TRY(path, remote_path(request.path));
+  CO_TRY(parts, co_await nodes::snapshot_parts(context.client, path));
+  Table table({{"PATH"}, {"NAME"}, {"CREATED"}, {"ORIGIN"}, {"NOTE"}});
+  for (const auto& [snapshot, top] : parts) {
+    const nlohmann::json row = nodes::snapshot_json(snapshot, utc);
+    context.output.object(row);
+    std::string note = snapshot.keep_until ? "kept until " + utc(*snapshot.keep_until) : "";
+    if (snapshot.unsealed_files > 0)
+      note += fmt::format("{}lacks the last records of {}", note.empty() ? "" : "; ",
+                          counted(snapshot.unsealed_files, "file"));
+    table.add({printable(snapshot.path), snapshot.name, utc(snapshot.created),
+               row["origin"].get<std::string>(), note});
+  }
+  if (table.empty())
+    context.output.line("no snapshots; take one with: dogfs snapshot create PATH NAME");
+  else
+    table.print(context.output);
+  co_return Result<void>();
+}
+
+Task<Result<void>> delete_one_snapshot(Context context, std::string path, std::string name) {
+  CO_TRY_VOID(co_await nodes::delete_named_snapshot(context.client, path, name));
+  context.output.object({{"deleted", name}, {"path", path}});
+  co_return Result<void>();
+}
+
+Task<Result<void>> delete_snapshots_as_asked(Context context, TreeSnapshotRequest request) {
+  CO_TRY(path, remote_path(request.path));
+  co_return co_await for_all(context.output, request.names, [&](std::string name) {
+    return delete_one_snapshot(context, path, std::move(name));
+  });
+}
+
+Task<Result<void>> print_snapshot_change(Output& output, metadata::SnapshotChange change) {
+  using metadata::NameKind;
+  const auto print = [&](char sign, const char* word, NameKind kind) {
+    if (kind == NameKind::kAbsent) return;
+    const bool is_directory = kind == NameKind::kDirectory;
+    output.object(
+        {{"change", word}, {"path", change.path}, {"type", is_directory ? "directory" : "file"}});
+    output.line(fmt::format("{} {}{}", sign, printable(change.path),
+                            is_directory && change.path != "/" ? "/" : ""));
+  };
+  if (change.before == change.after) {
+    print('M', "modified", change.after);
+  } else {
+    print('-', "removed", change.before);
+    print('+', "added", change.after);
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> gather_snapshot_change(std::vector<metadata::SnapshotChange>& all,
+                                          metadata::SnapshotChange change) {
+  all.push_back(std::move(change));
+  co_return Result<void>();
+}
+
+// Prints only after its own snapshot is deleted, because a closed pipe ends the program.
+Task<Result<void>> diff_with_present(Context context, std::string path,
+                                     metadata::SnapshotNumber earlier) {
+  CO_TRY(now,
+         co_await procedures::create_dated_snapshot(context.env, context.client, {path, "diff"}));
+  std::vector<metadata::SnapshotChange> all;
+  const auto compared = co_await nodes::diff_tree_snapshots(
+      context.client, path, earlier, now.number,
+      [&](auto change) { return gather_snapshot_change(all, std::move(change)); });
+  if (!co_await nodes::delete_tree_snapshot(context.client, now.number))
+    context.output.note(fmt::format("snapshot {} of {} may remain; delete it", now.name, path));
+  CO_TRY_VOID(compared);
+  for (auto& change : all)
+    CO_TRY_VOID(co_await print_snapshot_change(context.output, std::move(change)));
+  co_return Result<void>();
+}
+
+Task<Result<void>> print_snapshot_diff(Context context, TreeSnapshotRequest request) {
+  CO_TRY(path, remote_path(request.path));
+  CO_TRY(from, co_await nodes::find_tree_snapshot(context.client, path, request.name));
+  if (request.later.empty()) co_return co_await diff_with_present(context, path, from.number);
+  CO_TRY(to, co_await nodes::find_tree_snapshot(context.client, path, request.later));
+  co_return co_await nodes::diff_tree_snapshots(
+      context.client, path, from.number, to.number,
+      [&](auto change) { return print_snapshot_change(context.output, std::move(change)); });
+}
+
+// The command's first path says which directory's snapshot is meant.
+void add_snapshot_option(CLI::App& command) {
+  const auto choose = [&command](const std::string& name) {
+    const auto places = command.get_options([](CLI::Option* one) { return one->get_positional(); });
+    const std::string typed = places.front()->empty() ? "/" : places.front()->results().front();
+    if (command.get_name() == "sync" && !typed.starts_with("dogfs:"))
+      throw CLI::ValidationError("--snapshot", "a snapshot is read-only, so it must be FROM");
+    if (const auto valid = metadata::check_snapshot_name(name); !valid)
+      throw CLI::ValidationError("--snapshot", valid.error().message);
+    const auto path = remote_path(typed);
+    if (!path) throw CLI::ValidationError(path.error().message);
+    read_at_snapshot(*path, name);
+  };
+  command.add_option_function<std::string>("--snapshot", choose,
+                                           "Read the files as they are in this snapshot");
+}
+
+}  // namespace
+
+void add_snapshot_commands(CLI::App& app, Output& output) {
+  for (const char* reading :
+       {"cat", "du", "find", "get", "head", "ls", "stat", "sum", "sync", "tree", "why"})
+    add_snapshot_option(*app.get_subcommand(reading));
+  CLI::App& group =
+      *app.add_subcommand("snapshot", "Keep and restore earlier states of a directory");
+  group.require_subcommand(1);
+
+  auto create =
+      add_client_command(group, output, "create", "Take a snapshot of a directory or a bucket",
+                         create_snapshot_as_asked);
+  create.command.argument("PATH", create.request->path)
+      .argument("NAME", create.request->name,
+                "Letters, digits, '.', '_' and '-' [default: manual-DATE-TIME]", "")
+      .option("--keep-until", create.request->keep_until,
+              "Nobody can delete it before this date, or for this time: 2040-01-31, 90d");
+  auto list = add_client_command(group, output, "list", "List snapshots, the oldest first",
+                                 print_tree_snapshots);
+  list.command.argument("PATH", list.request->path, "Only snapshots at, above or below it", "/");
+  auto diff = add_client_command(group, output, "diff", "List the changes since a snapshot",
+                                 print_snapshot_diff);
+  diff.command.argument("PATH", diff.request->path)
+      .argument("NAME", diff.request->name)
+      .argument("LATER", diff.request->later, "Another snapshot [default: the present]", "");
+  add_snapshot_restore_command(group, output);
+  auto erase = add_client_command(group, output, "delete", "Delete snapshots of a directory",
+                                  delete_snapshots_as_asked);
+  erase.command.argument("PATH", erase.request->path).arguments("NAME", erase.request->names);
+  add_snapshot_schedule_command(group, output);
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,102 @@
+// `dogfs snapshot restore`.
+
+#include <nlohmann/json.hpp>
+
+#include "core/base/words.h"
+#include "nodes/client/procedures/snapshots/snapshot_restore.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
+#include "tools/dogfs/admin/snapshots/snapshot_commands.h"
+#include "tools/dogfs/cli/text/entry_text.h"
+#include "tools/dogfs/cli/text/shell_word.h"
+#include "tools/dogfs/session/client_command.h"
+#include "tools/dogfs/transfer/remote_path.h"
+
+namespace dogfs::tool {
+namespace {
+
+struct SnapshotRestoreRequest {
+  std::string cluster;
+  std::string path;
+  std::string name;
+  std::optional<std::string> to;
+  bool keep_new = false;
+  bool remove = false;
+  bool no_snapshot = false;
+  bool dry_run = false;
+  bool verbose = false;
+};
+
+void print_snapshot_restored(Output& output, const procedures::SnapshotRestore& asked,
+                             const procedures::SnapshotRestored& done) {
+  nlohmann::json row{{"to", asked.to},
+                     {"files", done.files},
+                     {"bytes", done.bytes},
+                     {"directories", done.directories},
+                     {"removals", done.removed},
+                     {"same", done.unchanged},
+                     {"separated_links", done.separated_links},
+                     {"failures", done.failures}};
+  if (done.saved) row["saved"] = {{"path", done.saved->path}, {"name", done.saved->name}};
+  output.object(row);
+  output.line(fmt::format(
+      "{} {} ({}) and {}; {} removed, {} unchanged", asked.dry_run ? "would restore" : "restored",
+      counted(done.files, "file"), size_in_words(done.bytes),
+      counted(done.directories, "directory", "directories"), done.removed, done.unchanged));
+  if (done.saved)
+    output.line(printable(fmt::format("to undo this: dogfs snapshot restore {} {}",
+                                      as_shell_word(asked.to), done.saved->name)));
+  if (done.separated_links > 0)
+    output.note(fmt::format("the target allows no hard links, so copies stand for {}",
+                            counted(done.separated_links, "link")));
+}
+
+Task<Result<void>> restore_snapshot_as_asked(Context context, SnapshotRestoreRequest request) {
+  using Step = procedures::SnapshotRestore::Step;
+  Output& output = context.output;
+  if (request.keep_new && request.remove)
+    co_return fail(Code::kInvalid, "--keep-new and --delete contradict each other; give only one");
+  CO_TRY(path, remote_path(request.path));
+  CO_TRY(to, request.to ? remote_destination(*request.to, path) : path);
+  CO_TRY(snapshot, co_await nodes::find_tree_snapshot(context.client, path, request.name));
+  const auto print_step = [&](Step step, const std::string& changed) {
+    const char* verb = step == Step::kRemoved ? "remove" : "restore";
+    if (!request.verbose && !request.dry_run) return;
+    output.object({{verb, changed}});
+    output.line(fmt::format("{} {}", verb, printable(changed)));
+  };
+  const procedures::SnapshotRestore asked{
+      .snapshot = snapshot,
+      .path = path,
+      .to = to,
+      .removes = request.to ? request.remove : !request.keep_new,
+      .saves_target = !request.no_snapshot,
+      .dry_run = request.dry_run,
+      .on_step = print_step,
+      .on_failure = [&](const Error& error) { output.error(error); }};
+  CO_TRY(done, co_await procedures::restore_tree_snapshot(context.env, context.client, asked));
+  print_snapshot_restored(output, asked, done);
+  if (!done.failure) co_return Result<void>();
+  co_return fail(done.failure->code,
+                 "the restore is incomplete after {}; run the command again to continue",
+                 counted(done.failures, "error"));
+}
+
+}  // namespace
+
+void add_snapshot_restore_command(CLI::App& snapshot, Output& output) {
+  auto [command, request] =
+      add_client_command(snapshot, output, "restore", "Bring a file or a tree back from a snapshot",
+                         restore_snapshot_as_asked);
+  command.argument("PATH", request->path, "The snapshot's directory, or a path in it")
+      .argument("NAME", request->name)
+      .option("--to", request->to, "Restore to this path of the cluster instead")
+      .flag("--keep-new", request->keep_new,
+            "Keep files that the snapshot lacks [default with --to]")
+      .flag("--delete", request->remove,
+            "Remove files that the snapshot lacks [default without --to]")
+      .flag("--no-snapshot", request->no_snapshot, "Take no snapshot of the target first")
+      .flag("-n,--dry-run", request->dry_run, "Only list the changes")
+      .flag("-v,--verbose", request->verbose, "Name each change");
+}
+
+}  // namespace dogfs::tool
