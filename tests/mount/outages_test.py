@@ -6,11 +6,13 @@ claims to end, so each class has a cluster, and ctest runs them side by side.
 TRANSACTIONS sets how many SQLite makes at least; the default is 200.
 """
 
+import concurrent.futures
 import errno
 import fcntl
 import os
 import pathlib
 import random
+import re
 import signal
 import time
 import unittest
@@ -155,6 +157,59 @@ class Kills(MountCase):
         make_ledger(self.a)
         together(work, self.a, self.b, meanwhile=take_step)
         self.assertEqual(ledger_of(self.b), ("ok", sum(committed), sum(committed), 2))
+
+
+class MachineOutages(MountCase):
+    OPTIONS = ("--meta", 3, "--chunk", 3, "--policy", "rs-2-1", "--secure", "--gateway")
+    TOP = "/bucket"
+
+    @classmethod
+    def prepare(cls) -> None:
+        cls.cluster.dogfs("mkdir", cls.TOP)
+
+    def control(self, action: str, *servers: str) -> None:
+        for server in servers:
+            self.cluster.dogfs("cluster", action, server, "--dir", self.cluster.directory)
+
+    def space(self) -> float:
+        """Bytes of shards in use, for each byte of a file."""
+        rows = self.cluster.rows("cluster", "status", "--dir", self.cluster.directory)
+        row = next(row for row in rows if row["type"] == "cluster")
+        return round(row["placed_bytes"] / row["file_bytes"], 2)
+
+    def write(self, name: str, content: bytes) -> float:
+        begun, path, s3 = time.monotonic(), f"{self.path}/{name}", self.cluster.s3()
+        if name.startswith("put"):
+            self.cluster.dogfs("put", "-", path, given=content)
+        elif name.startswith("mount"):
+            (self.a / name).write_bytes(content)
+        elif name.startswith("s3"):
+            self.assertEqual(s3.ask("PUT", path, content).status, 200)
+        else:
+            upload = re.findall("<UploadId>(.*?)<", s3.ask("POST", path + "?uploads").body.decode())
+            part = s3.ask("PUT", f"{path}?partNumber=1&uploadId={upload[0]}", content)
+            parts = ("<CompleteMultipartUpload><Part><PartNumber>1</PartNumber>"
+                     f"<ETag>{part.headers['etag']}</ETag></Part></CompleteMultipartUpload>")
+            done = s3.ask("POST", f"{path}?uploadId={upload[0]}", parts.encode())
+            self.assertEqual(done.status, 200)
+        return time.monotonic() - begun
+
+    def test_writes_go_on_without_one_of_three_machines(self) -> None:
+        files = {f"{writer}-{size}": os.urandom(size) for size in (3 * MIB, 50_000)
+                 for writer in ("put", "mount", "s3", "multipart")}
+        self.control("kill", "meta-2", "chunk-2")
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            longest = max(pool.map(self.write, files, files.values()))
+        during = self.space()
+        self.assertGreaterEqual(during, 2)
+        self.assertIn(b"STAND_INS", self.cluster.run("status", "--json").stdout)
+        self.control("start", "meta-2", "chunk-2")
+        self.cluster.dogfs("status", "--wait", "healthy")
+        print(f"longest write {longest:.1f} s; space {during}, and afterwards {self.space()}")
+        self.assertAlmostEqual(self.space(), 1.5, delta=0.02)
+        self.control("kill", "chunk-1")
+        for name, content in files.items():
+            self.assertTrue((self.b / name).read_bytes() == content, name)
 
 
 if __name__ == "__main__":
