@@ -256,6 +256,8 @@ dogfs_script_test(mount_outages_test   tests/mount/outages_test.py      ${progra
 dogfs_script_test(mount_locks_test     tests/mount/locks_test.py        ${program})
 dogfs_script_test(mount_databases_test tests/mount/databases_test.py    ${program})
 dogfs_script_test(rules_table_test     tests/rules/table_test.py        ${program} --quick)
+dogfs_script_test(snapshots_test       tests/snapshots/interfaces_test.py ${program})
+dogfs_script_test(snapshot_pgbench_test tests/snapshots/pgbench_test.py ${program})
 dogfs_script_test(system_changes_test  tests/cmake/system_changes_test.py)
 dogfs_script_test(rebuilds_test        tests/cmake/rebuilds_test.py)
 dogfs_script_test(packages_test        tests/testing/packages_test.py)

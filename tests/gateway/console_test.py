@@ -15,6 +15,7 @@ go_on_with_browser()
 
 import console_browser  # noqa: E402
 from admin.browser import Administration  # noqa: E402, F401
+from admin.snapshots_browser import Snapshots  # noqa: E402, F401
 from console_cluster import Cluster  # noqa: E402, F401
 from console_files import Files  # noqa: E402, F401
 from console_mounts import Mounts  # noqa: E402, F401

@@ -190,6 +190,7 @@ class Monitoring(unittest.TestCase):
 
     def test_10_every_query_returns_data(self) -> None:
         """One server is still dead, so that there are findings."""
+        self.gateway.run("snapshot", "schedule", "/", "--every", "1d")
         panels = json.loads((SHIPPED / "dashboard.json").read_text())["panels"]
         for panel in (one for one in panels if one["type"] != "row"):
             for target in panel["targets"]:

@@ -16,7 +16,8 @@ from local_gateway import WAIT_UNTIL_HEALTHY, LocalGateway
 from rest_case import Description, RestCase
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
-SUBJECTS = ["rest_folders", "rest_http", "rest_operator", "rest_rights",
+SUBJECTS = ["admin.snapshots",
+            "rest_folders", "rest_http", "rest_operator", "rest_rights",
             "rest_settings", "rest_trash", "admin.rest"]
 
 

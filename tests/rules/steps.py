@@ -82,6 +82,22 @@ def mount_copy(cell):
     return data
 
 
+def snapshot_restore(cell):
+    source, data = cell.new_source()
+    if cell.history:  # a restore brings the owner and mode of its source
+        status = cell.mounted.stat()
+        os.chown(cell.via.mounted(source), status.st_uid, status.st_gid)
+        os.chmod(cell.via.mounted(source), status.st_mode)
+    cell.via.python.create_snapshot(cell.setting.free, cell.name)
+    try:
+        cell.via.python.remove(source)
+        cell.via.command("snapshot", "restore", source, cell.name, "--to", cell.path,
+                         "--no-snapshot")
+    finally:
+        cell.via.python.delete_snapshot(cell.setting.free, cell.name)
+    return data
+
+
 def rename(cell):
     source, data = cell.new_source()
     cell.via.command("mv", source, cell.path)
@@ -152,6 +168,6 @@ def remove_and_restore(cell):
 UPLOADS = [put, python_put, rest_put, s3_put, s3_multipart, mount_write]
 COPIES = [copy, s3_copy, s3_part_copy, mount_copy]
 NAMINGS = [rename, mount_rename, mount_link]  # the file keeps its blocks and attributes
-WRITERS = [*UPLOADS, append, *COPIES, *NAMINGS]
+WRITERS = [*UPLOADS, append, *COPIES, *NAMINGS, snapshot_restore]
 LATER = [python_put, s3_put, s3_copy, mount_write, mount_rename, append, mount_append, concatenate,
          truncate, mount_overwrite, overwrite_through_link, s3_put_while_open, remove_and_restore]

@@ -221,7 +221,7 @@ groups:
           next_step: "Check space and permissions in the directory of its --audit-log."
 
       - alert: DogfsScheduleOverdue
-        expr: dogfs_schedule_overdue == 1
+        expr: dogfs_schedule_overdue > 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -83,6 +83,21 @@ TEST_CASE("status warns of a clock that is off in either direction") {
   }
 }
 
+TEST_CASE("a snapshot or backup is overdue when it is late by half its interval") {
+  Examined cluster;
+  const auto minute = [](int64_t count) { return WallTime{count * 60'000'000'000}; };
+  auto& schedules = cluster.status.schedules;
+  schedules = {{.name = "/photos", .every_seconds = 3600, .since = minute(10)},
+               {.kind = metadata::ScheduleKind::kBackup, .name = "by hand", .since = minute(10)}};
+  cluster.status.schedules_at = minute(100);
+  CHECK_EQ(cluster.codes(), "");
+  cluster.status.schedules_at = minute(101);
+  CHECK_EQ(cluster.codes(), "SNAPSHOT_OVERDUE");
+  schedules[0].succeeded = minute(60);
+  schedules[1].every_seconds = 60;
+  CHECK_EQ(cluster.codes(), "BACKUP_OVERDUE");
+}
+
 TEST_CASE("status warns from 80 % of a metadata server's memory on, if the server reports it") {
   Examined cluster;
   cluster.group.members = {{.name = "meta-1", .part = "voter", .heard = true}};
