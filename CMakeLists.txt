@@ -101,7 +101,8 @@ dogfs_library(metadata_state      nodes/metadata/state      LINK metadata_raft n
 dogfs_library(metadata_leader     nodes/metadata/leader     LINK metadata_state repair)
 dogfs_library(metadata_security   nodes/metadata/security   LINK metadata_leader encryption)
 dogfs_library(metadata_partition  nodes/metadata/partition  LINK metadata_leader)
-dogfs_library(metadata_requests   nodes/metadata/requests   LINK metadata_security metadata_partition)
+dogfs_library(metadata_snapshots  nodes/metadata/snapshots  LINK metadata_partition)
+dogfs_library(metadata_requests   nodes/metadata/requests   LINK metadata_security metadata_snapshots)
 dogfs_library(metadata_membership nodes/metadata/membership LINK metadata_security)
 dogfs_library(node_metadata       nodes/metadata            LINK metadata_requests metadata_membership)
 

@@ -33,6 +33,9 @@ enum class Reason : uint8_t {
 
   // Reads and leases.
   kChangedMeanwhile = 40,  // another client changed the file during the request
+
+  // Tree snapshots.
+  kNoSnapshot = 110,  // the snapshot is missing, and not only a path in it
 };
 
 }  // namespace dogfs

@@ -26,8 +26,9 @@ bool is_one_of(const Operation& operation) {
 // These operations change only the root group's own rows. The other groups follow its cluster map.
 bool is_of_root_group(const Operation& operation) {
   return is_one_of<CreateCluster, RegisterNode, SetNodeState, SetNodeSpace, RegisterClient,
-                   RaiseIncarnation, RecordRollback, ChangeTrust, AnnounceMount, ScheduleSnapshots,
-                   RemoveSchedule, RecordSnapshotRun, RecordBackupRun>(operation);
+                   RaiseIncarnation, RecordRollback, ChangeTrust, AnnounceMount, CreateTreeSnapshot,
+                   DeleteTreeSnapshot, ScheduleSnapshots, RemoveSchedule, RecordSnapshotRun,
+                   RecordBackupRun>(operation);
 }
 
 // A client may have heard of a larger inline size than this group has yet.
@@ -103,7 +104,7 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
   const bool root = tables.group().slots.group() == kRootGroup;
   if (is_of_root_group(operation) && !root) return Elsewhere{};
   if (is_of_root_group(operation) ||
-      is_one_of<StepGroup, ExpireSession, FollowImport, EvictMount>(operation))
+      is_one_of<StepGroup, StepTreeSnapshots, ExpireSession, FollowImport, EvictMount>(operation))
     return execute_command(tables, entry, command);
   if (auto imported = import_into_group(tables, entry, operation)) return *std::move(imported);
   if (is_one_of<BeginImport, ImportRows, FinishImport>(operation))  // of an earlier release

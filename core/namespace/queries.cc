@@ -10,6 +10,8 @@
 #include "core/namespace/rules/posix/mounts.h"
 #include "core/namespace/rules/rewriting/conversions.h"
 #include "core/namespace/rules/rewriting/moves.h"
+#include "core/namespace/rules/snapshots/file_parts.h"
+#include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/tables.h"
@@ -100,6 +102,15 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
       return of_objects(*machine.tables_, asker, q);
     }
     QueryResponse operator()(const PartsQuery& q) { return of_objects(*machine.tables_, asker, q); }
+    QueryResponse operator()(const TreeSnapshotsQuery& q) {
+      return answer_query(*machine.tables_, q);
+    }
+    QueryResponse operator()(const SnapshotFileQuery& q) {
+      return of_objects(*machine.tables_, asker, q);
+    }
+    QueryResponse operator()(const SnapshotChangesQuery&) {
+      return fail(Code::kInvalid, "the query for changes names no snapshot");
+    }
     QueryResponse operator()(const StatusQuery&) {
       return ClusterStatus{.settings = machine.settings_in_force(),
                            .counters = machine.counters(),

@@ -281,7 +281,8 @@ class Client {
   // meanwhile is not in it. kUnavailable: the leader changed, or holds too many exports; begin
   // again. An error of the sink ends it.
   Task<Result<ExportResult>> export_namespace(RowSink& sink);
-  // The same, and a tree snapshot of this name keeps the bytes of that moment for a week.
+  // The same, and a tree snapshot of "/" keeps the bytes of that moment for a week, if the cluster
+  // can take one. Its name is `snapshot`, a dash and its number.
   Task<Result<ExportResult>> export_namespace(RowSink& sink, std::string snapshot);
   // Takes rows of an export into a new cluster of the same id that holds nothing: begin, rows,
   // finish. Until the last nothing else of clients is done there. kPrecondition: this cluster is no

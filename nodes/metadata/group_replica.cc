@@ -53,10 +53,18 @@ GroupReplica::GroupReplica(const Shared& shared, MetadataGroup& hosted, Metadata
       coordinator(shared.env, group, shared.directory),
       read_server(shared.env, group, shared.directory, exports),
       reader(shared.env, group, shared.directory),
-      requests({shared.env, group, shared.directory, coordinator, reader, expiry, rollback,
-                shared.keys, state.users(), shared.root.state()}),
+      snapshot_calls(shared.env, group, shared.directory,
+                     std::bind_front(&SnapshotServer::serve, &snapshot_server)),
+      snapshot_reader(shared.env, group, shared.root, snapshot_calls),
+      snapshot_taker(shared.env, group, snapshot_calls, snapshot_reader),
+      old_row_pruner(shared.env, group, shared.root, snapshot_reader, snapshot_taker),
+      held_blocks(shared.env, group, snapshot_calls),
+      snapshot_server({shared.env, group, coordinator, exports, snapshot_reader, held_blocks}),
+      requests({shared.env, group, shared.directory, coordinator, reader, snapshot_reader,
+                snapshot_taker, expiry, rollback, shared.keys, state.users(), shared.root.state()}),
       shared_(shared),
       counted_at_(shared.env.now()) {
+  snapshot_reader.set_answerer(std::bind_front(&RequestService::answer_at_snapshot, &requests));
   read_server.set_answerer(std::bind_front(&RequestService::share, &requests));
 }
 
@@ -78,6 +86,8 @@ Task<> GroupReplica::drive(Nursery& children) {
   children.spawn(unreadable_files.run());
   children.spawn(trash.run());
   children.spawn(exports.run());
+  children.spawn(old_row_pruner.run());
+  children.spawn(held_blocks.run());
   children.spawn(requests.run(children));
   // A cluster with one group has no transactions.
   while (!group.state().tables().partitioned()) co_await group.stepped().wait();
@@ -224,6 +234,8 @@ Task<Result<std::string>> GroupReplica::answer(proto::GroupRequest request) {
     CO_TRY(reply, co_await read_server.serve(std::move(asked)));
     co_return encode_read_reply(reply);
   }
+  if (request.has_tree_snapshots())
+    co_return co_await snapshot_server.serve_packed(request.tree_snapshots());
   if (request.has_step()) {
     CO_TRY(step, metadata::unpack<metadata::GroupStep>(request.step()));
     co_return nothing_but(co_await participant.take_step(std::move(step)));

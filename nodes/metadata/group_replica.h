@@ -23,6 +23,12 @@
 #include "nodes/metadata/partition/participant.h"
 #include "nodes/metadata/partition/read_server.h"
 #include "nodes/metadata/requests/request_service.h"
+#include "nodes/metadata/snapshots/held_blocks.h"
+#include "nodes/metadata/snapshots/old_row_pruner.h"
+#include "nodes/metadata/snapshots/snapshot_calls.h"
+#include "nodes/metadata/snapshots/snapshot_reader.h"
+#include "nodes/metadata/snapshots/snapshot_server.h"
+#include "nodes/metadata/snapshots/snapshot_taker.h"
 
 namespace dogfs::proto {
 class BlockRowsRequest;
@@ -80,6 +86,12 @@ class GroupReplica {
   Coordinator coordinator;
   ReadServer read_server;
   JointReader reader;
+  SnapshotCalls snapshot_calls;
+  SnapshotReader snapshot_reader;
+  SnapshotTaker snapshot_taker;
+  OldRowPruner old_row_pruner;
+  HeldBlocks held_blocks;
+  SnapshotServer snapshot_server;
   RequestService requests;
 
  private:

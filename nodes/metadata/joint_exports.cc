@@ -43,11 +43,25 @@ Task<Result<FrozenGroups>> JointExports::freeze() {
   co_return co_await root_.reader.freeze();
 }
 
-Task<Result<uint64_t>> JointExports::begin() {
+Task<std::optional<FrozenGroups>> JointExports::freeze_with_snapshot(std::string name) {
+  FrozenGroups frozen;
+  const auto created = co_await root_.snapshot_taker.create(
+      {.path = "/", .name = std::move(name), .origin = metadata::SnapshotOrigin::kExport}, &frozen);
+  if (created) co_return frozen;
+  root_.exports.close(frozen.export_id);
+  env_.log().warning("an export gets no snapshot: {}", created.error());
+  co_return std::nullopt;
+}
+
+Task<Result<uint64_t>> JointExports::begin(std::optional<FrozenGroups> held) {
   std::erase_if(exports_, [this](const auto& other) {
     return env_.now() - other.second.kept > 2 * Exports::kIdleMax;
   });
-  CO_TRY(frozen, co_await freeze());
+  if (!held) {
+    CO_TRY(plain, co_await freeze());
+    held = std::move(plain);
+  }
+  FrozenGroups& frozen = *held;
   const uint64_t id = frozen.export_id;
   CO_TRY(settings, root_.exports.settings_of_export(id));
   // Mutant M443: by the root group's clock, the stamps of another group expire early.
@@ -81,10 +95,14 @@ Task<Result<proto::ExportPart>> JointExports::part_of(GroupId group,
 
 // A position is the number of a group in the export, and that group's own position.
 Task<Result<proto::ExportPart>> JointExports::part(proto::ExportQuestion question) {
-  const bool joint = question.id == 0 ? directory_.partitioned() : exports_.contains(question.id);
+  std::optional<FrozenGroups> held;
+  if (question.id == 0 && !question.snapshot.empty())
+    held = co_await freeze_with_snapshot(question.snapshot);
+  const bool joint =
+      question.id == 0 ? held || directory_.partitioned() : exports_.contains(question.id);
   if (!joint) co_return root_.exports.part(question);
   if (question.id == 0) {
-    CO_TRY(id, co_await begin());
+    CO_TRY(id, co_await begin(std::move(held)));
     question = {.id = id, .position = Encoder().u32(0).bytes()};
   }
   Decoder position(question.position);

@@ -23,7 +23,7 @@ dogfs_batch(namespace       MEDIUM  WITH namespace_rules namespace_partition rep
 dogfs_batch(s3              MEDIUM  WITH http access)
 dogfs_batch(node_chunk      MEDIUM  WITH wal node_server metadata_raft metadata_state metadata_requests)
 dogfs_batch(node_metadata   LIGHT   WITH metadata_leader metadata_security metadata_partition
-                                         metadata_membership)
+                                         metadata_membership metadata_snapshots)
 
 # The command line.
 dogfs_batch(health          NONE    WITH procedures)

@@ -151,6 +151,8 @@ bool needs_object_rows(const Kind& op) {
 uint32_t version_of(const Command& command) {
   if (std::visit([](const auto& op) { return is_restored(op); }, command.operation))
     return kSnapshotsVersion;
+  if (operation_version(command.operation) > kAdmissionVersion)
+    return operation_version(command.operation);
   if (operation_version(command.operation) == kAdmissionVersion ||
       std::visit([](const auto& op) { return needs_admission(op) || needs_protection(op); },
                  command.operation))

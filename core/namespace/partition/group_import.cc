@@ -26,7 +26,7 @@ std::unexpected<Error> overtaken_import() {
 
 // The root group has the names of the root directory, so it vouches for the whole namespace.
 Result<> check_unused(const Tables& tables) {
-  if (tables.first_entry(kRootDirectory, ""))
+  if (tables.first_entry(kRootDirectory, "") || tables.snapshots().any())
     return fail(Code::kPrecondition,
                 "the cluster already holds files or directories; import into a new one");
   TRY_VOID(check_no_servers(tables));
@@ -117,7 +117,8 @@ Result<> check_imported_share(const Tables& tables) {
   const Marks marks = tables.marks();
   for (Cursor at = tables.rows().seek(""); at.valid(); at.next()) {
     const key::Parsed key = *key::parse(at.key());
-    if (key.tag != Tag::kShared && !is_exported(key, at.value())) continue;
+    if (key.tag == Tag::kOldRow || (key.tag != Tag::kShared && !is_exported(key, at.value())))
+      continue;
     if (holders_of(key, at.value(), marks).include(slots) && leads_to_rows(tables, key, at.value()))
       continue;
     return fail(Code::kCorrupt,

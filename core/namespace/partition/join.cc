@@ -7,6 +7,7 @@
 #include "core/namespace/partition/credits.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/snapshots/old_rows.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -14,7 +15,8 @@ namespace {
 
 bool is_of_one_group(Tag tag) {
   return tag == Tag::kGroup || tag == Tag::kLock || tag == Tag::kDecision || tag == Tag::kSession ||
-         tag == Tag::kSettings || tag == Tag::kNode || tag == Tag::kCredit;
+         tag == Tag::kSettings || tag == Tag::kNode || tag == Tag::kCredit ||
+         tag == Tag::kTreeSnapshot;
 }
 
 template <class Mark>
@@ -95,6 +97,8 @@ BTree settled_rows(const Tables& group, const std::vector<const Tables*>& groups
 
 bool is_owned(const BTreeView& rows, SlotRange slots, const key::Parsed& key) {
   if (slots.all()) return true;
+  if (key.tag == Tag::kOldRow)
+    return slots.contains(last_owner(rows, *key::parse(key::old_key_in(key.tail)->key)));
   const auto mark = is_name_key(key)
                         ? mark_among<SharedDirectory>(rows, key::shared(InodeId(key.id)))
                         : std::nullopt;
@@ -140,7 +144,7 @@ Result<> check_groups(const std::vector<const Tables*>& groups) {
     for (Cursor at = rows.seek(""); at.valid(); at.next()) {
       const key::Parsed key = *key::parse(at.key());
       if (key.tag == Tag::kCredit) add_credit(lent[key::file_of(key.tail)], at.value());
-      if (is_of_one_group(key.tag)) continue;
+      if (is_of_one_group(key.tag) || key.tag == Tag::kOldRow) continue;
       TRY_VOID(check_closed(rows, slots, key, at.value()));
       const Holders holders = holders_of(key, at.value(), marks);
       for (const auto& [other_first, other] : all) {

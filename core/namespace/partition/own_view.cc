@@ -75,14 +75,6 @@ std::optional<Spread> spread_of_names(const Tables& tables, const ListQuery& que
   return Spread{names, *directory};
 }
 
-// The names of the directories in which all keys with this prefix lie.
-std::vector<std::string> directories_of(std::string_view prefix) {
-  const auto names = names_of_key(std::string(prefix.substr(0, prefix.rfind('/') + 1)) + "x");
-  if (!names) return {};
-  const auto is_piece = [](const std::string& name) { return name.starts_with(kReservedName); };
-  return {names->begin(), std::find_if(names->begin(), names->end() - 1, is_piece)};
-}
-
 std::optional<Spread> spread_of_keys(const Tables& tables, const ObjectsQuery& query) {
   const InodeId bucket = find_bucket(tables, query.bucket).id;
   const SharedDirectory* mark = bucket ? tables.shared(bucket) : nullptr;
@@ -90,7 +82,7 @@ std::optional<Spread> spread_of_keys(const Tables& tables, const ObjectsQuery& q
   const bool has_versions =
       query.versions && tables.bucket(bucket).versioning != Versioning::kNever;
   if (has_versions && !mark->no_old_versions.value) return std::nullopt;
-  std::vector<std::string> names = directories_of(query.range.prefix);
+  std::vector<std::string> names = directories_of_prefix(query.range.prefix);
   names.emplace_back(kLastPiece);
   const InodeId directory = place_of(tables, bucket, std::move(names)).parent();
   return directory ? spread_below(tables, directory) : Spread{tables.group().slots, {}};
@@ -105,6 +97,13 @@ std::optional<Hindrance> read_own(const Tables& tables, const Moment& moment,
     require_covered(tables, moment);
     work();
   });
+}
+
+std::vector<std::string> directories_of_prefix(std::string_view prefix) {
+  const auto names = names_of_key(std::string(prefix.substr(0, prefix.rfind('/') + 1)) + "x");
+  if (!names) return {};
+  const auto is_piece = [](const std::string& name) { return name.starts_with(kReservedName); };
+  return {names->begin(), std::find_if(names->begin(), names->end() - 1, is_piece)};
 }
 
 bool may_spread(const Query& query) {

@@ -4,6 +4,9 @@
 
 #include <functional>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "core/namespace/api/queries.h"
 #include "core/namespace/partition/hindrance.h"
@@ -24,6 +27,8 @@ struct Spread {
   bool operator==(const Spread&) const = default;
 };
 
+// The names of the directories in which all keys with this prefix lie.
+std::vector<std::string> directories_of_prefix(std::string_view prefix);
 bool may_spread(const Query& query);
 // Nothing: the query is not answered from shares. Run it within read_alone(), which may refer it to
 // the group of its directory.

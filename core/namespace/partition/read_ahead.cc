@@ -4,6 +4,7 @@
 
 #include "core/namespace/partition/hindrance.h"
 #include "core/namespace/rules/cluster/preconditions.h"
+#include "core/namespace/rules/snapshots/file_parts.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -33,12 +34,26 @@ void read_ahead_of_move(const Tables& view, const MoveBytes& move) {
   if (!all.wants.empty()) hinder(std::move(all));
 }
 
+void read_ahead_of_part(const Tables& view, const CopyFromSnapshot& copy) {
+  Hindrance all;
+  for (const BlockId block : blocks_of_part(copy.part)) {
+    const auto read = [&] {
+      copy.upload ? void(view.referrer(block, copy.upload->file)) : void(view.block(block));
+    };
+    if (auto missing = hindrance_of(read))
+      std::ranges::move(missing->wants, std::back_inserter(all.wants));
+  }
+  if (!all.wants.empty()) hinder(std::move(all));
+}
+
 }  // namespace
 
 void read_ahead(const Tables& view, const Operation& operation) {
   if (const auto* step = std::get_if<RemoveStep>(&operation))
     return read_ahead_of_sweep(view, step->limit);
   if (const auto* move = std::get_if<MoveBytes>(&operation)) return read_ahead_of_move(view, *move);
+  if (const auto* copy = std::get_if<CopyFromSnapshot>(&operation))
+    return read_ahead_of_part(view, *copy);
   const auto* join = std::get_if<Concatenate>(&operation);
   if (join == nullptr) return;
   const auto target = entry_at(view, join->path);

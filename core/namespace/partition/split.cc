@@ -14,6 +14,7 @@
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/snapshots/old_rows.h"
 #include "core/namespace/store/tables.h"
 #include "core/namespace/store/trash_names.h"
 
@@ -144,6 +145,17 @@ class SplitMarks {
   std::vector<std::pair<FileHandle, SharedFile>> files_;
 };
 
+// Old rows go with their key: to its owner, and to the groups with a copy of its present row.
+Holders holders_of_old_row(const Tables& tables, const Marks& marks, std::string_view old) {
+  // Mutant M4504: a split leaves the old rows behind.
+  if (MUTANT("M4504")) return {Slot(tables.group().slots.first), {}};
+  const std::string key = key::old_key_of(old).key;
+  const key::Parsed parsed = *key::parse(key);
+  if (parsed.tag == Tag::kShared) return {{}, SlotRange()};
+  if (const auto present = tables.rows().find(key)) return holders_of(parsed, *present, marks);
+  return {last_owner(tables.rows(), parsed), {}};
+}
+
 }  // namespace
 
 Result<> check_split(const Tables& tables, Slot at) {
@@ -180,7 +192,8 @@ void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes&
   for (Cursor row = tables.rows().seek(""); row.valid(); row.next()) {
     const key::Parsed key = *key::parse(row.key());
     if (key.tag == Tag::kGroup) continue;
-    Holders holders = holders_of(key, row.value(), marks);
+    Holders holders = key.tag == Tag::kOldRow ? holders_of_old_row(tables, marks, row.key())
+                                              : holders_of(key, row.value(), marks);
     // Mutant M425: the sessions go to one half only.
     if (key.tag == Tag::kSession && !MUTANT("M425")) holders.copies = SlotRange();
     if (holders.include(lower.slots)) keep(row.key(), row.value());

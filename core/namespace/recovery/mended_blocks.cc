@@ -85,13 +85,22 @@ uint64_t mend_blocks(TornRows& rows) {
       block.state = BlockState::kSealed;
       rows.others.erase(key::outbox(slot_of(id), OutboxKind::kGarbage, id.value));
     }
+    block.held_since = 0;
     block.shared = block.shared || used.extents > 1;
     if (!block.shared) continue;
     for (const auto& [file, bytes] : used.bytes)
       rows.others[key::referrer(id, file.file)] = encode(ReferrerRow{file.home, bytes});
   }
+  for (auto& [id, block] : rows.blocks) {
+    if (block.state != BlockState::kSealed || users.contains(id) || !rows.in_snapshots.contains(id))
+      continue;
+    block.held_since = 1;
+    block.shared = true;
+    block.known_in = {};
+  }
   const uint64_t forgotten = std::erase_if(rows.blocks, [&](const auto& block) {
-    return !block.second.is_garbage() && !users.contains(block.first);
+    return !block.second.is_garbage() && block.second.held_since == 0 &&
+           !users.contains(block.first);
   });
   mend_known_blocks(rows);
   return forgotten;

@@ -6,6 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/recovery/mended_blocks.h"
 #include "core/namespace/recovery/mended_names.h"
+#include "core/namespace/recovery/mended_snapshots.h"
 #include "core/namespace/rules/cluster/import.h"
 #include "core/namespace/rules/invariants.h"
 
@@ -90,10 +91,12 @@ Result<Reunion> reunite(const std::map<GroupId, StateMachine>& groups) {
   Reunion out;
   TornRows rows = gather_rows(before, slots);
   out.changes = mend_names(rows, settings);
+  for (std::string& lost : gather_snapshots(before, rows)) out.changes.push_back(std::move(lost));
   if (const uint64_t forgotten = mend_blocks(rows); forgotten > 0)
     out.changes.push_back(fmt::format(
         "{} blocks belong to no file; their shards stay for dogfs admin rescue", forgotten));
   Tables whole = tables_of(rows, settings);
+  add_old_rows(before, slots, whole);
   whole.finish_restore();
   std::erase_if(rows.stripes, [&](const auto& one) { return !whole.directory(one.first); });
   const Stripes stripes = std::exchange(rows, {}).stripes;

@@ -3,6 +3,7 @@
 // may contradict each other, wherever one group has lost its part of a transaction. A plain value.
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +26,7 @@ struct TornRows {
   std::map<BlockId, BlockRow> blocks;
   std::map<std::string, std::string> others;  // all further rows of the namespace, by key
   Stripes stripes;
+  std::set<BlockId> in_snapshots;  // a tree snapshot may need these blocks
 };
 
 // A group that missed a split still claims the slots of the new group. This leaves them to the new

@@ -398,7 +398,7 @@ Result<> check_blocks(const Contents& all, const SettingsRow& cluster) {
   TRY_VOID(check_known(all));
   const auto& referred = references.files;
   for (const auto& [id, block] : all.blocks) {
-    if (referred.contains(id) == block.is_garbage()) {
+    if (referred.contains(id) == (block.is_garbage() || block.held_since != 0)) {
       return broken("block {} in state {} is {}referred to", id, static_cast<int>(block.state),
                     referred.contains(id) ? "" : "not ");
     }

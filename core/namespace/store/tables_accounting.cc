@@ -67,6 +67,7 @@ void Tables::account(const key::Parsed& parsed, std::string_view value, Act act)
     count_row(counters_, parsed, value, sign);
     count_space(space_.counts, parsed.tag, value, sign);
   }
+  if (own_ == nullptr) account_for_snapshots(parsed, value, sign);
   if (own_ == nullptr) rewrites_.account(parsed, value, sign, journal_.now());
   switch (parsed.tag) {
     case Tag::kShared:

@@ -48,6 +48,7 @@ Task<> Trash::turn(Term term) {
 // counts the age of.
 bool Trash::needed() const {
   if (group_.state().tables().partitioned()) return true;
+  if (group_.state().tables().snapshots().any()) return true;
   const bool stamped = group_.state().settings().cluster_version >= metadata::kWasteVersion;
   return group_.state().trash_pending() || (stamped && deletion_.waiting());
 }

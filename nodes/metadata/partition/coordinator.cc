@@ -277,6 +277,9 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
   Plan plan{attempt, {.rows = kStepEntriesMax, .blocks = true}};
   const Instant begun = env_.now();
   for (int tries = 0;; ++tries) {
+    // While all commands are held, no transaction begins. This operation names no path.
+    if (auto readers = group_.holds().in_the_way_of(metadata::RenewLease{}); !readers.empty())
+      co_await group_.holds().wait_for(std::move(readers));
     CO_TRY(committed, co_await try_command(plan, decision, tried_at));
     if (committed) co_return *std::move(committed);
     if (!co_await pause(begun, tries))

@@ -45,6 +45,7 @@ class Coordinator {
                                             std::function<void(uint64_t)> frozen);
 
   Task<Result<bool>> may_unlock(DecisionQuestion question);
+  bool is_idle() const { return running_.empty(); }
   uint64_t transactions() const { return next_number_; }
   // Committed transactions whose outcome a participant refuses, because it has lost its lock.
   size_t refused_outcomes() const { return refused_.size(); }

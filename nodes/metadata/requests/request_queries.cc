@@ -4,6 +4,7 @@
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/own_view.h"
 #include "core/namespace/partition/row_locks.h"
+#include "core/namespace/snapshots/snapshot_view.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/partition/coordinator.h"
 #include "nodes/metadata/partition/joint_reader.h"
@@ -12,6 +13,7 @@
 #include "nodes/metadata/security/audit.h"
 #include "nodes/metadata/security/issuer.h"
 #include "nodes/metadata/security/keys/key_keeper.h"
+#include "nodes/metadata/snapshots/snapshot_reader.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -20,6 +22,10 @@ size_t rows_asked_for(const metadata::Query& query) {
   if (const auto* list = std::get_if<metadata::ListQuery>(&query)) return list->limit;
   const auto* objects = std::get_if<metadata::ObjectsQuery>(&query);
   return objects != nullptr ? objects->range.limit : 0;
+}
+
+bool is_at_snapshot(const metadata::Question& question) {
+  return question.snapshot != 0 && metadata::reads_tree(question.query);
 }
 
 }  // namespace
@@ -53,6 +59,8 @@ Task<Result<rpc::Reply>> RequestService::stale_query(rpc::Peer peer, metadata::Q
   if (std::holds_alternative<metadata::KeyRingQuery>(question.query))
     co_await parts_.keys.held().load();
   if (auto answered = answer_alone(peer, question, true)) co_return *std::move(answered);
+  if (is_at_snapshot(question))
+    co_return co_await read_snapshot(std::move(peer), std::move(question));
   const bool needs_leader = !parts_.group.state().tables().shares_work() ||
                             std::holds_alternative<metadata::StatusQuery>(question.query);
   if (needs_leader && !parts_.group.leading()) co_return redirect();
@@ -61,8 +69,8 @@ Task<Result<rpc::Reply>> RequestService::stale_query(rpc::Peer peer, metadata::Q
 
 bool RequestService::is_spread(rpc::Peer& peer, const metadata::Question& question) {
   const metadata::Tables& tables = parts_.group.state().tables();
-  if (!tables.shares_work() || !question.route || !metadata::may_spread(question.query) ||
-      !gatekeeper_.identify(peer.principal))
+  if (!tables.shares_work() || is_at_snapshot(question) || !question.route ||
+      !metadata::may_spread(question.query) || !gatekeeper_.identify(peer.principal))
     return false;
   std::optional<metadata::Spread> spread;
   metadata::read_alone(tables, [&] { spread = metadata::spread_of(tables, question.query); });
@@ -107,6 +115,7 @@ std::optional<Result<rpc::Reply>> RequestService::answer_alone(rpc::Peer& peer,
                                                                const metadata::Question& question,
                                                                bool stale) {
   if (auto known = identify(peer, question); !known) return fail(std::move(known).error());
+  if (is_at_snapshot(question) && (question.route || !partitioned())) return std::nullopt;
   const metadata::StateMachine& state = parts_.group.state();
   const auto tell = [&](const metadata::QueryResponse& response,
                         bool with_groups) -> Result<rpc::Reply> {
@@ -149,7 +158,29 @@ std::optional<Result<rpc::Reply>> RequestService::answer_alone(rpc::Peer& peer,
 
 Task<> RequestService::respond_jointly(rpc::Peer peer, rpc::Responder respond,
                                        metadata::Question question) {
-  respond(co_await answer_jointly(std::move(peer), std::move(question), false));
+  if (is_at_snapshot(question))
+    respond(co_await read_snapshot(std::move(peer), std::move(question)));
+  else
+    respond(co_await answer_jointly(std::move(peer), std::move(question), false));
+}
+
+metadata::QueryResponse RequestService::answer_at_snapshot(
+    const metadata::StateMachine& view, rpc::Peer peer, metadata::Question question,
+    const std::function<metadata::QueryResponse()>& instead) {
+  TRY_VOID(identify(peer, question));
+  return instead ? gatekeeper_.answer(view, peer, question, instead)
+                 : answer(view, peer, std::move(question));
+}
+
+// The answer matches no position of a log.
+Task<Result<rpc::Reply>> RequestService::read_snapshot(rpc::Peer peer,
+                                                       metadata::Question question) {
+  auto response = co_await parts_.snapshot_reader.answer(std::move(peer), std::move(question));
+  if (!response &&
+      (response.error().is(Code::kNotLeader) || response.error().is(Code::kUnavailable)))
+    co_return redirect_or(std::move(response).error());
+  const bool refers = response && std::holds_alternative<metadata::Referral>(*response);
+  co_return reply({}, proto::encode_answer(response), refers);
 }
 
 // The counters of a status come from different moments. Other answers show one moment, which

@@ -19,6 +19,7 @@
 #include "nodes/metadata/security/audit.h"
 #include "nodes/metadata/security/issuer.h"
 #include "nodes/metadata/security/keys/key_keeper.h"
+#include "nodes/metadata/snapshots/snapshot_taker.h"
 #include "nodes/metadata/state/cluster_clock.h"
 
 namespace dogfs::nodes {
@@ -36,6 +37,10 @@ Result<std::string> entry_for_user(const metadata::Command& command, const rpc::
   std::string entry = proto::encode_command(command);
   if (peer.principal.role == trust::Role::kUser) TRY_VOID(proto::decode_command(entry));
   return entry;
+}
+
+Task<> execute_into(MetadataGroup& group, metadata::Command command, Result<Committed>& committed) {
+  committed = co_await group.execute(std::move(command));
 }
 
 }  // namespace
@@ -134,6 +139,11 @@ void RequestService::execute(Pending pending) {
     return refer(std::move(pending), hindrance->elsewhere);
   if (hindrance) return go_on_later(std::move(pending), {hindrance->locked}, state.applied());
   if (!allowed) return refuse(std::move(pending), std::move(allowed).error());
+  if (std::holds_alternative<metadata::CreateTreeSnapshot>(command.operation) && !command.asker &&
+      parts_.group.id() == kRootGroup) {
+    if (children_ == nullptr) return pending->respond(fail(Code::kUnavailable, "the server stops"));
+    return children_->spawn(take_snapshot(std::move(pending)));
+  }
   if (!command.clearance) return propose(std::move(pending), {});
   command.wall = parts_.group.time();
   auto entry = entry_for_user(command, pending->call.peer);
@@ -246,6 +256,19 @@ Task<> RequestService::wait_for_clock(Pending pending) {
   co_await parts_.group.gauges().clock->check();
   pending->awaited_clock = true;
   execute(std::move(pending));
+}
+
+Task<> RequestService::take_snapshot(Pending pending) {
+  auto& wanted = std::get<metadata::CreateTreeSnapshot>(pending->command.operation);
+  Result<Committed> committed = fail(Code::kUnavailable, "the server stops");
+  const auto create = [&](metadata::SnapshotCut cut) {
+    wanted.cut = cut;
+    parts_.expiry.heard(pending->command);
+    return execute_into(parts_.group, pending->command, committed);
+  };
+  if (auto cut = co_await parts_.snapshot_taker.cut(wanted, create); !cut)
+    committed = fail(std::move(cut).error());
+  finish(std::move(pending), std::move(committed));
 }
 
 Task<> RequestService::wait_for_locks(Pending pending) {

@@ -22,6 +22,8 @@ class GroupDirectory;
 class JointReader;
 class KeyKeeper;
 class RollbackGuard;
+class SnapshotReader;
+class SnapshotTaker;
 
 class RequestService {
  public:
@@ -31,6 +33,8 @@ class RequestService {
     GroupDirectory& directory;
     Coordinator& coordinator;
     JointReader& reader;
+    SnapshotReader& snapshot_reader;
+    SnapshotTaker& snapshot_taker;
     Expiry& expiry;
     RollbackGuard& rollback;
     KeyKeeper& keys;
@@ -58,6 +62,10 @@ class RequestService {
   // This group's share of a listing or a sum (ReadServer::Answerer).
   metadata::Share share(rpc::Peer peer, metadata::Question question,
                         const metadata::Portion& portion);
+  // SnapshotReader::Answerer.
+  metadata::QueryResponse answer_at_snapshot(
+      const metadata::StateMachine& view, rpc::Peer peer, metadata::Question question,
+      const std::function<metadata::QueryResponse()>& instead);
   uint64_t served() const { return served_; }
 
  private:
@@ -79,6 +87,7 @@ class RequestService {
   Task<> wait_for_readers(Pending pending);
   Task<> wait_for_clock(Pending pending);
   Task<> wait_for_locks(Pending pending);
+  Task<> take_snapshot(Pending pending);
   Task<> execute_jointly(Pending pending, LogIndex tried_at);
   void finish(Pending pending, Result<Committed> committed);
 
@@ -90,6 +99,7 @@ class RequestService {
   Task<Result<rpc::Reply>> answer_jointly(rpc::Peer peer, metadata::Question question, bool stale);
   Task<Result<metadata::QueryResponse>> read_jointly(rpc::Peer peer, metadata::Question question,
                                                      bool stale);
+  Task<Result<rpc::Reply>> read_snapshot(rpc::Peer peer, metadata::Question question);
   Task<> respond_jointly(rpc::Peer peer, rpc::Responder respond, metadata::Question question);
   metadata::QueryResponse answer(const metadata::StateMachine& view, const rpc::Peer& peer,
                                  metadata::Question question);

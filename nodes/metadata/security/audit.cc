@@ -33,6 +33,10 @@ struct AuditSubject {
   }
   Found operator()(const metadata::RemoveSchedule& op) const { return {{"/", op.name}}; }
   Found operator()(const metadata::RecordBackupRun& op) const { return {{"/", op.name}}; }
+  Found operator()(const metadata::CreateTreeSnapshot& op) const { return {{op.path, op.name}}; }
+  Found operator()(const metadata::DeleteTreeSnapshot& op) const {
+    return {{"/", fmt::format("snapshot {}", op.number)}};
+  }
   Found operator()(const metadata::MoveEntry& op) const { return {{op.from, "to " + op.to}}; }
   Found operator()(const metadata::LinkEntry& op) const {
     return {{op.path, "from " + op.linked.opening.path}};

@@ -38,7 +38,7 @@ class SnapshotTaker {
   Task<Result<metadata::SnapshotCut>> make_cut(metadata::CreateTreeSnapshot wanted,
                                                FrozenGroups* frozen);
   // Returns how many files stay unsealed.
-  Task<Result<uint32_t>> seal_appends(std::string path);
+  Task<Result<uint32_t>> seal_appends(std::string path, Duration patience);
   // 0: a group was changed meanwhile.
   Task<Result<metadata::SnapshotNumber>> try_cut(metadata::TreeSnapshot record,
                                                  metadata::TransactionId hold,

@@ -33,7 +33,9 @@ std::vector<std::string> paths_in(const metadata::Operation& operation) {
 
 // The steps of transactions go on, or a lock would stay for as long as the hold.
 bool is_held(const HeldPaths& held, const metadata::Operation& operation) {
-  if (held.prefix.empty()) return !std::holds_alternative<metadata::StepGroup>(operation);
+  if (held.prefix.empty())
+    return !std::holds_alternative<metadata::StepGroup>(operation) &&
+           !std::holds_alternative<metadata::StepTreeSnapshots>(operation);
   return std::ranges::any_of(paths_in(operation), [&](const std::string& path) {
     return path.starts_with(held.prefix) && path >= held.from && (!held.to || path <= *held.to);
   });

@@ -13,6 +13,7 @@
 #include "nodes/client/client.h"
 #include "nodes/client/encryption/plain_moves.h"
 #include "nodes/client/procedures/recovery/export_text.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/metadata/partition/group_options.h"
 #include "nodes/server/trust_file.h"
 #include "nodes/transport/key_census.h"
@@ -33,6 +34,7 @@ struct ExportRequest {
   std::string cluster;
   std::string local;
   bool force = false;
+  bool no_snapshot = false;
   nodes::ClientOptions options;  // of the cluster, once that is found
 };
 
@@ -52,6 +54,20 @@ Result<std::unique_ptr<LocalSink>> open_export(Env& env, const std::string& loca
   return LocalSink::open(env, local, name);
 }
 
+// Only the newest export keeps a snapshot. Returns its name; empty if the cluster has taken none.
+Task<Result<std::string>> replace_export_snapshots(nodes::Client& client,
+                                                   std::vector<metadata::TreeSnapshot> before) {
+  CO_TRY(now, co_await nodes::list_tree_snapshots(client));
+  std::erase_if(now,
+                [](const auto& one) { return one.origin != metadata::SnapshotOrigin::kExport; });
+  const metadata::SnapshotNumber last = before.empty() ? 0 : before.back().number;
+  if (now.empty() || now.back().number <= last) co_return std::string();
+  for (const metadata::TreeSnapshot& earlier : now)
+    if (earlier.number <= last)
+      (void)co_await nodes::delete_tree_snapshot(client, earlier.number);  // or it expires
+  co_return now.back().name;
+}
+
 Task<Result<void>> export_all(Env& env, nodes::Client& client, Output& output,
                               ExportRequest request) {
   CO_TRY(file, open_export(env, request.local));
@@ -59,9 +75,24 @@ Task<Result<void>> export_all(Env& env, nodes::Client& client, Output& output,
   const auto add_keys = [&](json& header) {
     if (keys) keys->add_to(header);
   };
-  CO_TRY(exported, co_await procedures::export_text(client, *file, add_keys));
+  auto before = co_await nodes::list_tree_snapshots(client);
+  const bool holds = before && !request.no_snapshot;
+  CO_TRY(exported,
+         co_await procedures::export_text(client, *file, add_keys, holds ? "export" : ""));
   CO_TRY_VOID(file->commit());
   json done{{"exported", exported.rows}, {"local", file->path()}};
+  std::string snapshot;
+  if (holds)
+    snapshot = (co_await replace_export_snapshots(client, *std::move(before))).value_or("");
+  if (!snapshot.empty()) done["snapshot"] = snapshot;
+  if (!snapshot.empty() && request.local != "-")
+    output.note(fmt::format(
+        "snapshot {} keeps the data of this export for a week, or until the next export",
+        snapshot));
+  if (snapshot.empty() && !request.no_snapshot)
+    output.note(
+        "the cluster took no snapshot, so the data of this export may be moved or freed; see: "
+        "dogfs status");
   if (!exported.master_key.empty()) done["master_key"] = exported.master_key;
   output.object(done);
   if (request.local != "-" && !exported.master_key.empty())
@@ -159,7 +190,7 @@ void add(CLI::App& admin, Output& output, const std::string& name, const std::st
 }  // namespace
 
 void add_export_commands(CLI::App& admin, Output& output) {
-  add(admin, output, "export", "Write a consistent snapshot of the namespace as text", export_all);
+  add(admin, output, "export", "Write the namespace of one moment as text", export_all);
   add(admin, output, "import", "Bring an exported namespace back into a new cluster of the same id",
       import_all);
 }

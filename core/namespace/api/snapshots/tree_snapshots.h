@@ -214,12 +214,10 @@ struct SnapshotFileQuery {
 // Where a search of all groups goes on.
 struct ChangesPosition {
   uint32_t first_slot = 0;
-  uint32_t last_slot = 0;  // of the group that gave `key`
   std::string key = {};
   void describe(auto& fields) {
     fields(1, "first_slot", first_slot);
-    fields(2, "last_slot", last_slot);
-    fields(3, "key", key, limits::kPathBytesMax);
+    fields(2, "key", key, limits::kPathBytesMax);
   }
   bool operator==(const ChangesPosition&) const = default;
 };

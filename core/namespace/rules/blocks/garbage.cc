@@ -13,6 +13,7 @@
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/rules/snapshots/held_blocks.h"
 #include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::metadata {
@@ -258,6 +259,14 @@ void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow blo
     if (block.is_garbage()) return;  // only by the planted bug
   }
   CHECK(!block.is_garbage(), "block {} is referred to and garbage", id);
+  if (!hold_for_snapshots(tables, entry, id, block, waste))
+    make_garbage(tables, entry, id, std::move(block), waste);
+}
+
+}  // namespace
+
+void make_garbage(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block,
+                  Waste waste) {
   block.state = BlockState::kGarbage;
   if (!MUTANT("M105")) forget_block(tables, block);
   if (block.append) give_up_next(tables, *block.append);
@@ -266,8 +275,6 @@ void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow blo
   tables.put(slot_of(id), OutboxKind::kGarbage, id.value,
              outbox_row(tables, entry, waste_of(block, waste)));
 }
-
-}  // namespace
 
 std::optional<uint64_t> garbage_clock(const Tables& tables) {
   const SettingsRow& settings = tables.settings();

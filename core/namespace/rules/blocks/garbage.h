@@ -54,6 +54,10 @@ class ReferredBlocks {
 void release_extents(Tables& tables, const EntryContext& entry, InodeId file,
                      const std::vector<Extent>& dropped, const ReferredBlocks& kept, Waste waste);
 
+// For a block that no file and no tree snapshot has.
+void make_garbage(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block,
+                  Waste waste);
+
 // The clock that garbage is stamped with; absent below kWasteVersion.
 std::optional<uint64_t> garbage_clock(const Tables& tables);
 

@@ -24,8 +24,8 @@ template <class Claim>
 Result<BlockRow> claimable(const Tables& tables, const Claim& operation,
                            const placement::Policy& policy) {
   auto block = tables.block(operation.block);
-  const bool open = block && !block->is_garbage() && block->pack && block->append &&
-                    block->append->file == operation.pack && block->append->begun;
+  const bool open = block && !block->is_garbage() && block->held_since == 0 && block->pack &&
+                    block->append && block->append->file == operation.pack && block->append->begun;
   // The append block of a file that was cut is counted like a pack's block, too.
   const bool of_pack = tables.settings().settings.cluster_version < kAgingVersion ||
                        tables.is_directory_of_packs(operation.pack.home);

@@ -12,6 +12,7 @@
 #include "core/namespace/rules/encryption/key_ring.h"
 #include "core/namespace/rules/invariants.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/snapshots/old_rows.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -119,6 +120,13 @@ Result<> check_known_in_version(const Tables& tables, const key::Parsed& parsed,
     return fail(Code::kUnsupported,
                 "the export needs cluster version {}; first: dogfs admin upgrade",
                 kProtectionVersion);
+  const bool of_snapshots =
+      parsed.tag == Tag::kTreeSnapshot || parsed.tag == Tag::kOldRow ||
+      (parsed.tag == Tag::kBlock && decode<BlockRow>(value).value_or(BlockRow()).held_since != 0);
+  if (of_snapshots && tables.settings().settings.cluster_version < kSnapshotsVersion)
+    return fail(Code::kUnsupported,
+                "the export needs cluster version {}; first: dogfs admin upgrade",
+                kSnapshotsVersion);
   if (tables.keeps_objects()) return {};
   const auto file =
       parsed.tag == Tag::kFile ? decode<FileRow>(value) : fail(Code::kInvalid, "no file");
@@ -188,11 +196,15 @@ bool is_exported(const key::Parsed& key, std::string_view value) {
     case Tag::kReferrer:
     case Tag::kKnown:
     case Tag::kSchedule:
-    case Tag::kTreeSnapshot:
-    case Tag::kOldRow:
     case Tag::kRingKey:
     case Tag::kVersionId:
     case Tag::kOutbox: return true;
+    case Tag::kOldRow: return is_tree_row(key::tag_of(key.tail));
+    // The snapshot of an earlier export is deleted as soon as this export is complete.
+    case Tag::kTreeSnapshot: {
+      const auto record = decode<TreeSnapshot>(value);
+      return record && record->directory && record->origin != SnapshotOrigin::kExport;
+    }
     case Tag::kNode: {
       const auto node = placement::decode_node(value);
       return node && node->kind == placement::NodeKind::kChunk;
@@ -229,7 +241,8 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   // One that was cut off begins again: its rows are written over, and those of another export
   // would be found at the end.
   if (!row.importing) {
-    if (!holds_nothing(tables.counters()) || tables.packs()) {
+    if (!holds_nothing(tables.counters()) || tables.packs() || tables.snapshots().any() ||
+        tables.counters().old_rows > 0) {
       return fail(Code::kPrecondition,
                   "the cluster already holds files or directories; import into a new one");
     }

@@ -44,7 +44,10 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
     }
     // Mutant M500: a block that a write has split is freed, although the file keeps parts of it.
     if (is_split && !row.shared && !block.had.empty() && MUTANT("M500")) kept = {};
-    if (!row.shared && !block.had.empty() && kept.extents == 1 && !is_split) continue;
+    // A copy out of a tree snapshot has to find the block's new holder.
+    if (!row.shared && !block.had.empty() && kept.extents == 1 && !is_split &&
+        !tables.snapshots().any())
+      continue;
     if (kept.extents > 0) add_referrers(tables, id, block, row);
     for (const auto& [holder, share] : block.had)
       if (kept.extents == 0 || (row.shared && !block.has.contains(holder)))

@@ -104,7 +104,8 @@ InodeStatus status_of(const Tables& tables, InodeId directory, bool exact) {
     out.changed = times->changed;
   }
   out.striped = tables.is_striped(directory);
-  const bool counted = is_own && tables.has_names_at_home(directory);
+  const bool counted =
+      is_own && tables.has_names_at_home(directory) && tables.shown_snapshot() == nullptr;
   out.links = counted ? 2 + tables.subdirectories(directory) : 1;
   return out;
 }

@@ -214,6 +214,8 @@ InodeAttributes attributes_of_copy(const Tables& tables, const Copy& operation, 
 
 void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from, FileHandle to) {
   for (const Extent& extent : extents) {
+    // A copy out of a tree snapshot has to find the block's new file.
+    if (tables.snapshots().any()) share_block(tables, extent.block, to, to);
     if (!tables.referrer(extent.block, from)) continue;  // not shared: the one referrer has no row
     tables.erase_referrer(extent.block, from);
     tables.put(extent.block, to.file, {.home = to.home});

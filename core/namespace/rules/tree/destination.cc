@@ -112,7 +112,7 @@ std::optional<FileRow> Destination::replaced_row(const Tables& tables) const {
 // A gateway of an earlier build sends Keep, and chooses the version id itself.
 Result<InodeAttributes> Destination::attributes(const Tables& tables, const EntryContext& entry,
                                                 InodeAttributes asked, Origin origin) {
-  origin_ = origin;
+  origin_ = origin == Origin::kSnapshot ? Origin::kOwn : origin;
   // A put passes on the attributes of the file that it replaces, whose bytes were others.
   if (origin == Origin::kRequest) asked.protection.drop_capability();
   const bool of_other_file = origin == Origin::kSource;
@@ -133,7 +133,8 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
     const auto old = target_.entry ? tables.file(target_.entry->file()) : std::nullopt;
     return old && !check_attributes(old->attributes);
   };
-  const bool wide = object_ || (tables.keeps_objects() && (of_other_file || replaces_wide()));
+  const bool wide = object_ || origin == Origin::kSnapshot ||
+                    (tables.keeps_objects() && (of_other_file || replaces_wide()));
   return attributes_of_new_file(tables, entry, std::move(asked),
                                 wide ? kObjectLabelBounds : kFileLabelBounds);
 }

@@ -48,9 +48,10 @@ class Destination {
   // Where the attributes asked for come from. That decides whether the rights of a replaced file
   // stay.
   enum class Origin : uint8_t {
-    kRequest,  // they stay unless the request names a mode
-    kSource,   // of a copy: they stay
-    kOwn,      // the file is moved here, or created by a mount: they go
+    kRequest,   // they stay unless the request names a mode
+    kSource,    // of a copy: they stay
+    kOwn,       // the file is moved here, or created by a mount: they go
+    kSnapshot,  // as kOwn, and the labels may be an object's
   };
   // The attributes that the new file gets, from those asked for. Errors: kInvalid, kTooLarge.
   Result<InodeAttributes> attributes(const Tables& tables, const EntryContext& entry,

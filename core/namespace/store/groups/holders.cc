@@ -53,7 +53,8 @@ Slot owning_slot(const key::Parsed& key, const SharedDirectory* shared) {
 
 bool is_everywhere(const key::Parsed& key, const SharedDirectory* shared) {
   if (is_name_key(key)) return shared != nullptr && shared->naming == Naming::kEverywhere;
-  return key.tag == Tag::kSettings || key.tag == Tag::kRingKey || key.tag == Tag::kNode;
+  return key.tag == Tag::kSettings || key.tag == Tag::kRingKey || key.tag == Tag::kTreeSnapshot ||
+         key.tag == Tag::kNode;
 }
 
 Holders holders_of(const key::Parsed& key, std::string_view value, const Marks& marks) {

@@ -20,13 +20,14 @@ namespace dogfs::metadata {
 struct SnapshotIndex {
   // Only the root group's records say which snapshots are complete.
   std::map<SnapshotNumber, TreeSnapshot> records;
-  SnapshotNumber highest = 0;                // that this group has ever begun
+  SnapshotNumber highest = 0;                // that this group has begun
   std::map<BlockId, uint32_t> named_blocks;  // by so many extents of old rows
   std::set<BlockId> held_blocks;
   std::multiset<std::pair<InodeId, InodeId>> moved_files;  // with the directories of their names
   // No row of a tree has changed since `highest` began. A restart forgets this, so no log entry may
   // depend on it.
   bool is_steady = false;
+  LogIndex begun_at;  // while is_steady
 
   bool any() const { return !records.empty(); }
   SnapshotNumber newest() const { return any() ? records.rbegin()->first : 0; }

@@ -107,6 +107,7 @@ void Tables::begin_tree_snapshot(const TreeSnapshot& record) {
   write(key::tree_snapshot(0), encode(TreeSnapshot{.number = record.number}));
   write(key::tree_snapshot(record.number), encode(record));
   snapshots_.is_steady = true;
+  snapshots_.begun_at = journal_.now();
 }
 
 void Tables::account_for_snapshots(const key::Parsed& parsed, std::string_view value, int sign) {
@@ -123,8 +124,10 @@ void Tables::account_for_snapshots(const key::Parsed& parsed, std::string_view v
     const SnapshotNumber number = key::id_of(parsed.tail);
     if (sign < 0) return void(snapshots_.records.erase(number));
     auto record = must_decode<TreeSnapshot>(value);
-    snapshots_.highest = std::max(snapshots_.highest, record.number);
-    if (number != 0) snapshots_.records[number] = std::move(record);
+    if (number == 0)
+      snapshots_.highest = record.number;
+    else
+      snapshots_.records[number] = std::move(record);
   } else if (parsed.tag == Tag::kOldRow) {
     for (const BlockId block : blocks_of_old_row(parsed, value))
       if ((snapshots_.named_blocks[block] += sign) == 0) snapshots_.named_blocks.erase(block);

@@ -176,9 +176,9 @@ Task<Result<void>> import_lines(Lines& lines, Importer& importer) {
 }  // namespace
 
 Task<Result<ExportedText>> export_text(nodes::Client& client, nodes::ByteSink& file,
-                                       AmendHeader amend) {
+                                       AmendHeader amend, std::string snapshot) {
   TextSink sink(file, std::move(amend));
-  CO_TRY(exported, co_await client.export_namespace(sink));
+  CO_TRY(exported, co_await client.export_namespace(sink, std::move(snapshot)));
   const json end{{"end", true}, {"rows", exported.rows}};
   CO_TRY_VOID(co_await file.write(Buffer::take(end.dump() + "\n")));
   co_return ExportedText{exported.rows, sink.master_key()};

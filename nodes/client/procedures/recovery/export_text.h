@@ -19,8 +19,9 @@ struct ExportedText {
 
 // May add fields to the first line.
 using AmendHeader = std::function<void(nlohmann::json&)>;
+// `snapshot`: as for Client::export_namespace().
 Task<Result<ExportedText>> export_text(nodes::Client& client, nodes::ByteSink& file,
-                                       AmendHeader amend = {});
+                                       AmendHeader amend = {}, std::string snapshot = {});
 
 struct ImportOptions {
   std::string name;           // of the file, for messages

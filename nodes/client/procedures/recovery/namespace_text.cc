@@ -263,6 +263,7 @@ Result<json> block_line(const key::Parsed& key, std::string_view value) {
   if (row.disowned) line["disowned"] = true;
   add_conversion(row, line);
   if (row.moved) line["moved"] = true;
+  if (row.held_since != 0) line["held_since"] = row.held_since;
   if (row.stands_in_for) line["stands_in_for"] = row.stands_in_for->text();
   return line;
 }
@@ -478,6 +479,7 @@ ImportedRow block_row(const Line& line) {
     throw Malformed{"is missing, though the block is known by it or disowned", "sha256"};
   read_conversion(line, row);
   row.moved = line.value("moved", false);
+  row.held_since = optional_at<uint64_t>(line, "held_since").value_or(0);
   if (line.contains("stands_in_for")) row.stands_in_for = policy_of(line.at("stands_in_for"));
   if (row.moved && row.digest) throw Malformed{"is given, but blocks of packs have none", "sha256"};
   return {key::block(id_at<BlockId>(line, "id")), encode(row)};
@@ -548,6 +550,7 @@ ImportedRow row_of(const Line& line) {
   if (kind == "file" || kind == "encrypted_file" || kind == "posix_file") return file_row(line);
   if (kind == "key") return key_row(line);
   if (kind == "schedule") return row_text::schedule_row(line);
+  if (kind == "snapshot_row") return {bytes_of(line.at("key")), bytes_of(line.at("value"))};
   if (kind == "block") return block_row(line);
   if (kind == "referrer") return referrer_row(line);
   if (kind == "known") return known_row(line);
@@ -636,6 +639,11 @@ Result<json> row_to_json(const ImportedRow& row) {
     case Tag::kKnown: return known_line(*key, row.value);
     case Tag::kOutbox: return pending_line(*key, row.value);
     case Tag::kNode: return server_line(row.value);
+    case Tag::kTreeSnapshot:
+    case Tag::kOldRow:
+      return json{{"kind", "snapshot_row"},
+                  {"key", bytes_to_json(row.key)},
+                  {"value", bytes_to_json(row.value)}};
     case Tag::kShared:
     case Tag::kLock:
     case Tag::kGroup:

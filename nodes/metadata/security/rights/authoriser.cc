@@ -1,7 +1,9 @@
 #include "nodes/metadata/security/rights/authoriser.h"
 
 #include "core/base/mutation.h"
+#include "core/namespace/api/objects/bucket_settings.h"
 #include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/trash_origin.h"
 #include "core/namespace/rules/cluster/preconditions.h"
@@ -36,6 +38,14 @@ void unmask_part(std::string& path) {
     path.erase(name, metadata::kReservedName.size());
 }
 
+// Nobody can withdraw a grant in a tree snapshot, so an object keeps only its owner there.
+void drop_old_grants(const metadata::Tables& tables, Subject& subject) {
+  if (tables.shown_snapshot() == nullptr) return;
+  for (metadata::Label& label : subject.attributes.labels)
+    if (label.kind == metadata::LabelKind::kXattr && label.name == metadata::kAclLabel)
+      label.value = s3::acl_text(s3::private_acl(subject.bucket->acl_of({label}).owner));
+}
+
 }  // namespace
 
 Result<Subject> Authoriser::place(std::string_view path) {
@@ -58,18 +68,31 @@ Result<Subject> Authoriser::place(std::string_view path) {
   if (!found || found->kind != EntryKind::kDirectory || origin.value_or(found->id) != found->id)
     return no_such_entry(origin ? path : home);
   BucketPointer bucket = bucket_at(found->id, name);
+  if (!bucket)
+    return fail(Code::kDenied,
+                "bucket {} was removed or renamed, so only administrators read its snapshots",
+                shown(name));
   return Subject{.path = std::string(path), .bucket = std::move(bucket), .key = std::move(counted)};
 }
 
+// In a tree snapshot the bucket's settings of today count. Null: the bucket is gone.
 BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
-  const uint64_t stamp = tables().bucket(directory).digest;
+  std::optional<metadata::DirectoryRow> today;
+  // Mutant M4513: the bucket policy and the ACL of then grant access.
+  if (const auto* shown = tables().shown_snapshot(); shown != nullptr && !MUTANT("M4513")) {
+    today = shown->todays_bucket(name, directory);
+    if (!today) return nullptr;
+  }
+  const uint64_t stamp = today
+                             ? metadata::bucket_settings(directory, today->attributes.labels).digest
+                             : tables().bucket(directory).digest;
   const auto known = parts_.buckets.find(directory);
   if (known != parts_.buckets.end() && known->second->name == name &&
       (known->second->info.stamp == stamp || MUTANT("M225")))
     return known->second;
   if (parts_.buckets.size() >= kCachedBucketsMax) parts_.buckets.clear();
-  metadata::BucketFound found{.stamp = stamp,
-                              .labels = tables().directory(directory)->attributes.labels};
+  metadata::BucketFound found{
+      .stamp = stamp, .labels = (today ? today : tables().directory(directory))->attributes.labels};
   return parts_.buckets[directory] =
              std::make_shared<const Bucket>(read_bucket(std::string(name), std::move(found)));
 }
@@ -99,6 +122,8 @@ Result<Subject> Authoriser::directory(std::string_view path) {
 }
 
 metadata::Opening Authoriser::opening_of(metadata::FileHandle handle, std::string path) const {
+  // Paths in a tree snapshot never change. A ticket would carry a right between then and now.
+  if (tables().shown_snapshot() != nullptr) return {std::move(path)};
   std::string ticket = capability::opening_ticket(parts_.ticket_key, user().key.key, handle, path);
   return {std::move(path), std::move(ticket)};
 }
@@ -168,9 +193,11 @@ Result<void> Authoriser::require(std::string_view action, Subject& subject,
                           .object = subject.object,
                           .labels = &subject.attributes.labels,
                           .now = now()};
+  drop_old_grants(tables(), subject);
   AccessVerdict verdict = decide_access(question);
   if (verdict.outcome == AccessVerdict::Outcome::kNeedsObject) {
     look_up(subject);
+    drop_old_grants(tables(), subject);
     question.object = subject.object;
     verdict = decide_access(question);
   }

@@ -201,6 +201,17 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::InodeQuery& quer
   return whole;
 }
 
+QueryResponse answer_to(Authoriser& authoriser, const metadata::TreeSnapshotsQuery&,
+                        const Answerer& answer) {
+  auto found = answer();
+  const auto is_hidden = [&](const metadata::TreeSnapshot& snapshot) {
+    return !require_sight(authoriser, snapshot.path);
+  };
+  if (auto* page = found ? std::get_if<metadata::TreeSnapshotListing>(&*found) : nullptr)
+    std::erase_if(page->snapshots, is_hidden);
+  return found;
+}
+
 // Every user may ask for the cluster map, the status and a key grant. A client needs them to write
 // files, and they reveal nothing about any file.
 template <class Query>

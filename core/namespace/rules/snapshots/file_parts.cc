@@ -1,0 +1,315 @@
+#include "core/namespace/rules/snapshots/file_parts.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "core/namespace/api/path.h"
+#include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/encryption/encrypted_files.h"
+#include "core/namespace/rules/objects/locks.h"
+#include "core/namespace/rules/objects/native.h"
+#include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/posix/piece_tree.h"
+#include "core/namespace/rules/posix/stretches.h"
+#include "core/namespace/rules/tree/admission.h"
+#include "core/namespace/rules/tree/destination.h"
+#include "core/namespace/rules/tree/pins.h"
+#include "core/namespace/rules/tree/resolve.h"
+#include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+namespace {
+
+constexpr size_t kExtentsOfFilePart = 256;
+
+struct PackedFilePart {
+  struct Bytes {
+    FileHandle holder;  // the file or span that had them
+    std::string row;    // a row with only extents, or with one piece
+    auto fields(this auto& self) { return std::tie(self.holder, self.row); }
+  };
+  std::string path;
+  std::string head = {};  // the file's row without those bytes
+  bool in_pieces = false;
+  uint64_t from = 0;  // counts bytes of a file in pieces, and extents of any other file
+  std::vector<Bytes> bytes = {};
+  auto fields(this auto& self) {
+    return std::tie(self.path, self.head, self.in_pieces, self.from, self.bytes);
+  }
+};
+
+struct FilePart {
+  PackedFilePart packed;
+  FileRow head;
+  std::vector<Stretch> stretches = {};  // of a file in pieces
+  std::vector<Extent> extents = {};
+  std::map<BlockId, FileHandle> holders = {};
+};
+
+void append_extents_to(FileRow& row, const std::vector<Extent>& extents) {
+  for (Extent extent : extents) {
+    extent.file_offset = row.stored_length();
+    row.extents.push_back(extent);
+  }
+}
+
+// The members that a copy takes from its source, whatever the bytes.
+FileRow head_of_copy(const FileRow& row) {
+  return {.state = FileState::kPublished,
+          .policy = row.policy,
+          .modified = row.modified,
+          .content = row.pieces.empty() ? row.content : "",
+          .attributes = row.attributes,
+          .block_bytes = row.block_bytes,
+          .cell_bytes = row.cell_bytes,
+          .segments = row.segments,
+          .posix = {.type = row.posix.type, .device = row.posix.device}};
+}
+
+// These two return where the next part begins.
+uint64_t add_extents_to_part(FileHandle file, const FileRow& row, PackedFilePart& part) {
+  const size_t first = std::min<uint64_t>(part.from, row.extents.size());
+  const auto taken = std::span(row.extents).subspan(first);
+  const auto count = static_cast<ptrdiff_t>(std::min(taken.size(), kExtentsOfFilePart));
+  FileRow bytes{.state = FileState::kPublished, .policy = row.policy};
+  append_extents_to(bytes, {taken.begin(), taken.begin() + count});
+  part.bytes.push_back({file, encode(bytes)});
+  return taken.size() > kExtentsOfFilePart ? first + kExtentsOfFilePart : 0;
+}
+
+uint64_t add_pieces_to_part(const Tables& view, FileHandle file, const FileRow& row,
+                            PackedFilePart& part) {
+  uint64_t end = std::min(part.from, row.length());
+  size_t weight = 0;
+  size_t content = 0;
+  const auto add = [&](FileHandle holder, uint64_t offset, const Stretch& stretch) {
+    FileRow bytes{.state = FileState::kPublished, .policy = row.policy};
+    store_pieces(bytes, {&stretch, 1});
+    part.bytes.push_back({holder, encode(bytes)});
+    end = offset + stretch.length();
+    weight += stretch.weight();
+    content += stretch.content.size();
+    return weight < kExtentsOfFilePart && content < limits::kInlineBytesMax;
+  };
+  visit_stretches(view, file, row, {end, row.length() - end}, add);
+  return end < row.length() ? end : 0;
+}
+
+std::unexpected<Error> damaged_file_part() {
+  return fail(Code::kInvalid, "the request does not describe a file of a snapshot; copy it again");
+}
+
+Result<FilePart> read_file_part(const SnapshotFilePart& sent) {
+  auto packed = unpack<PackedFilePart>(sent.rows);
+  const auto head = packed ? decode<FileRow>(packed->head) : fail(packed.error());
+  if (!head || !parse_path(packed->path) || packed->bytes.size() > kExtentsOfFilePart)
+    return damaged_file_part();
+  FilePart part{*std::move(packed), head_of_copy(*head)};
+  for (const auto& [holder, encoded] : part.packed.bytes) {
+    const auto row = decode<FileRow>(encoded);
+    if (!row || row->pieces.size() != (part.packed.in_pieces ? 1 : 0)) return damaged_file_part();
+    for (const Extent& extent : row->extents) {
+      if (extent.length == 0) return damaged_file_part();
+      part.extents.push_back(extent);
+      part.holders[extent.block] = holder;
+    }
+    if (!part.packed.in_pieces) continue;
+    if (!pieces_fit(*row) || !row->spans().empty()) return damaged_file_part();
+    for (Stretch& stretch : stretches_of(*row)) part.stretches.push_back(std::move(stretch));
+  }
+  return part;
+}
+
+Result<> check_file_part(const Tables& tables, const FilePart& part) {
+  const FileRow& head = part.head;
+  const auto is_known = [&](const KeyReference& key) {
+    return key.by_customer() || tables.ring_key(key.ring_key);
+  };
+  const bool is_regular = head.posix.type == FileType::kRegular;
+  bool sound = std::ranges::all_of(head.segments, is_known, &Segment::key) &&
+               part.extents.size() <= limits::kSharedPerEntry &&
+               (tables.serves_mounts() || (head.posix == PosixRow() && !part.packed.in_pieces)) &&
+               (is_regular || (part.extents.empty() && !part.packed.in_pieces)) &&
+               (!is_regular || !head.segments.empty() ||
+                head.content.size() <= tables.settings().inline_bytes_accepted());
+  if (part.packed.in_pieces) sound = sound && head.length() == 0 && segments_fit(head);
+  for (const Stretch& stretch : part.stretches)
+    sound = sound && (stretch.piece.sealed ? is_known(stretch.piece.sealed->key)
+                                           : head.segments.empty() || !stretch.piece.has_bytes());
+  return sound ? Result<>() : damaged_file_part();
+}
+
+// A block that is not shared does not record its file. While snapshots exist, such a block changes
+// hands only by becoming shared, so the row that had it in the snapshot still has it.
+Result<> check_blocks_of_part(const Tables& tables, const FilePart& part) {
+  std::map<FileHandle, ReferredBlocks> present;
+  for (const Extent& extent : part.extents) {
+    const auto block = tables.block(extent.block);
+    if (!block || block->is_garbage())
+      return fail(Code::kNotFound, Reason::kNoSnapshot,
+                  "the snapshot was deleted while {} was copied out of it",
+                  shown(part.packed.path));
+    const uint64_t end = block->unsealed() ? block->append->claimed : block->length;
+    if (block->state == BlockState::kOpen || extent.length > end ||
+        extent.block_offset > end - extent.length)
+      return damaged_file_part();
+    if (block->shared) continue;
+    const FileHandle holder = part.holders.at(extent.block);
+    if (!present.contains(holder))
+      present.emplace(holder, tables.file(holder).value_or(FileRow()).extents);
+    if (!present.at(holder).contains(extent.block))
+      return fail(Code::kPrecondition, Reason::kWeakerBlocks,
+                  "the blocks of {} cannot be shared; get the file, and put it",
+                  shown(part.packed.path));
+  }
+  return {};
+}
+
+// The row so far. A file in pieces has yet to get the bytes of this part.
+Result<FileRow> row_with_part(const Tables& tables, const EntryContext& entry,
+                              const CopyFromSnapshot& operation, const FilePart& part) {
+  const auto upload = operation.upload ? tables.file(*operation.upload) : part.head;
+  if (operation.upload &&
+      (!upload || upload->lease() != LeaseKind::kCopy || upload->client != entry.client))
+    return fail(Code::kUnavailable, "the copy to {} took too long; try again",
+                shown(operation.path));
+  FileRow row = part.head;
+  row.policy = upload->policy;
+  if (part.packed.in_pieces) {
+    std::tie(row.content, row.extents, row.segments, row.pieces) =
+        std::tie(upload->content, upload->extents, upload->segments, upload->pieces);
+    if (row.length() != part.packed.from ||
+        row.length() + length_of(part.stretches) > limits::kFileBytesMax)
+      return damaged_file_part();
+    return row;
+  }
+  append_extents_to(row, upload->extents);
+  append_extents_to(row, part.extents);
+  if (!upload->pieces.empty() || upload->extents.size() != part.packed.from ||
+      row.extents.size() > limits::kFileBlocksMax ||
+      (operation.part.next == 0 && !segments_fit(row)))
+    return damaged_file_part();
+  return row;
+}
+
+Result<> admit_file_part(const Tables& tables, const Destination& to, const FilePart& part) {
+  FileRow added = part.head;
+  append_extents_to(added, part.extents);
+  for (const Stretch& stretch : part.stretches) added.pieces.push_back(stretch.piece);
+  auto admitted = admit_shared(tables, to.layout(), added, added.extents, part.packed.path);
+  if (admitted) return {};
+  return fail(Code::kPrecondition, Reason::kWeakerBlocks, "{}", admitted.error().message);
+}
+
+// Leaves the row as that of an upload, and `row` with all bytes so far.
+void take_blocks_of_part(Tables& tables, const EntryContext& entry, FileHandle file, FileRow& row,
+                         const FilePart& part) {
+  for (const auto& [id, holder] : part.holders) {
+    BlockRow block = *tables.block(id);
+    if (!block.shared) share_block(tables, id, holder, holder);
+    if (std::exchange(block.held_since, 0) != 0) tables.put(id, block);
+    if (part.packed.in_pieces) continue;
+    share_block(tables, id, holder, file);
+    note_packed(tables, file, row, id);
+  }
+  FileRow upload{.state = FileState::kUpload,
+                 .policy = row.policy,
+                 .modified = entry.wall,
+                 .client = entry.client,
+                 .epoch = kCopyEpoch};
+  if (!part.packed.in_pieces) {
+    append_extents_to(upload, row.extents);
+    return tables.put(file, upload);
+  }
+  PieceTree tree(tables, entry, file, row, false);
+  if (!part.stretches.empty()) tree.replace(row.length(), part.stretches);
+  tree.store({});
+  row.cuts = 0;
+  std::tie(upload.content, upload.extents, upload.segments, upload.pieces) =
+      std::tie(row.content, row.extents, row.segments, row.pieces);
+  tables.put(file, upload);
+  tree.settle(Waste::kRemoved);
+}
+
+}  // namespace
+
+QueryResponse answer_query(const Tables& view, const SnapshotFileQuery& query) {
+  if (view.shown_snapshot() == nullptr)
+    return fail(Code::kInvalid, "the query for a file of a snapshot names no snapshot");
+  std::optional<FileHandle> file = query.handle;
+  if (!file) {
+    TRY(place, resolve(view, query.path));
+    if (place.entry && place.entry->kind == EntryKind::kDirectory)
+      return fail(Code::kPrecondition, Reason::kIsDirectory, "{} is a directory, not a file",
+                  shown(query.path));
+    follow_link(view, place);
+    if (place.entry) file = place.entry->file();
+  }
+  const auto row = file ? view.file(*file) : std::nullopt;
+  if (!row || !row->readable() || row->posix.link)
+    return fail(Code::kNotFound, "the snapshot has no file {}", shown(query.path));
+  PackedFilePart part{.path = parse_path(query.path) ? query.path : "/",
+                      .head = encode(head_of_copy(*row), true),
+                      .in_pieces = !row->pieces.empty(),
+                      .from = query.from};
+  const uint64_t next = part.in_pieces ? add_pieces_to_part(view, *file, *row, part)
+                                       : add_extents_to_part(*file, *row, part);
+  return SnapshotFilePart{pack(part), next};
+}
+
+std::vector<BlockId> blocks_of_part(const SnapshotFilePart& part) {
+  std::vector<BlockId> blocks;
+  if (const auto read = read_file_part(part);
+      read && read->extents.size() <= limits::kSharedPerEntry)
+    for (const auto& [block, holder] : read->holders) blocks.push_back(block);
+  return blocks;
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot& operation) {
+  if (entry.asker != nullptr)
+    return fail(Code::kDenied, "user {} may not share the blocks of a snapshot; copy its bytes",
+                shown(entry.asker->user));
+  TRY(part, read_file_part(operation.part));
+  const std::optional<Keep> no_keep;
+  const std::optional<ObjectWrite> no_object;
+  const auto condition =
+      operation.no_replace ? PublishCondition::kIfAbsent : PublishCondition::kOverwrite;
+  TRY(to, Destination::find(tables, entry, {operation.path, condition, {}}, no_keep, no_object));
+  TRY_VOID(check_file_part(tables, part));
+  drop_foreign_acl(part.packed.path, operation.path, part.head);
+  forget_upload(part.packed.path, part.head);
+  TRY(attributes,
+      to.attributes(tables, entry,
+                    operation.attributes.value_or(without_lock(tables, part.head.attributes)),
+                    Destination::Origin::kSnapshot));
+  TRY(row, row_with_part(tables, entry, operation, part));
+  TRY_VOID(check_blocks_of_part(tables, part));
+  TRY_VOID(admit_file_part(tables, to, part));
+  TRY_VOID(to.check_room(tables));
+  TRY_VOID(to.check_growth(tables, entry, row.length() + length_of(part.stretches)));
+  const bool is_last = operation.part.next == 0;
+  if (!is_last && !operation.upload && !has_room_for_lease(tables, LeaseKind::kCopy))
+    return fail(Code::kUnavailable, "too many files are being written or held; try again later");
+  if (is_last) TRY_VOID(to.prepare(tables, entry));
+
+  const FileHandle file =
+      operation.upload ? *operation.upload : tables.new_file(to.home(), to.name());
+  // The blocks may have been converted since the snapshot.
+  if (row.policy.is_weaker_than(to.layout().policy)) row.policy = to.layout().policy;
+  row.policy = weakest_policy(tables, row.policy, part.extents);
+  take_blocks_of_part(tables, entry, file, row, part);
+  if (!is_last) return UploadStarted{.file = file, .epoch = kCopyEpoch, .policy = row.policy};
+  row.attributes = std::move(attributes);
+  if (tables.serves_mounts()) row.posix.changed = entry.wall;
+  raise_policy(tables, to.layout().policy, row);
+  return to.link(tables, entry, file, std::move(row));
+}
+
+}  // namespace dogfs::metadata

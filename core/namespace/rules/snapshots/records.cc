@@ -1,0 +1,169 @@
+#include "core/namespace/rules/snapshots/records.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/namespace/api/path.h"
+#include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/tree/resolve.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+namespace {
+
+constexpr int kSnapshotCounterBits = 32;
+constexpr size_t kSnapshotsPerPage = 256;
+// The trash clock moves in steps, and loses a step with each change of the leader.
+constexpr int64_t kKeptSnapshotSlackSeconds = 120;
+
+Result<> check_manages_snapshots(const EntryContext& entry) {
+  if (entry.asker == nullptr) return {};
+  return fail(Code::kDenied, "user {} may not create or delete snapshots; ask an administrator",
+              shown(entry.asker->user));
+}
+
+// The date must have come, and the cluster must have counted the time, so no wrong clock ends it.
+int64_t seconds_still_kept(const Tables& tables, const TreeSnapshot& record, WallTime now) {
+  if (!record.keep_until) return 0;
+  const int64_t until = record.keep_until->seconds();
+  const auto counted = static_cast<int64_t>(tables.settings().trash_clock - record.clock);
+  return std::max(until - now.seconds(),
+                  until - record.created.seconds() - counted - kKeptSnapshotSlackSeconds);
+}
+
+// The last old rows of a key that is absent today need not say that it was absent.
+void prune_old_row(Tables& tables, const std::string& old) {
+  if (!old.starts_with(key::all_old_rows().begin) || !tables.rows().find(old)) return;
+  tables.put_row(old, std::nullopt);
+  const Cursor later = tables.rows().seek(old);
+  if (later.valid() && key::is_same_old_key(old, later.key())) return;
+  const std::string key = key::old_key_of(old).key;
+  if (is_in_snapshots(key::tag_of(key), tables.rows().find(key))) return;
+  std::vector<std::string> absences;
+  for (Cursor at = tables.rows().seek(key::old_row(key, 0));
+       at.valid() && key::is_same_old_key(old, at.key()); at.next())
+    at.value().empty() ? void(absences.emplace_back(at.key())) : absences.clear();
+  for (const std::string& absence : absences) tables.put_row(absence, std::nullopt);
+}
+
+// In the root group, the entry that completes the snapshot may have come first.
+void forget_tree_snapshot(Tables& tables, SnapshotNumber number) {
+  const auto record = tables.snapshots().records.find(number);
+  if (record == tables.snapshots().records.end()) return;
+  if (!record->second.directory || tables.group().slots.group() != kRootGroup)
+    tables.put_row(key::tree_snapshot(number), std::nullopt);
+}
+
+}  // namespace
+
+SnapshotNumber next_snapshot_number(const Tables& root) {
+  const uint64_t recoveries = std::max<uint64_t>(root.settings().settings.incarnation.value, 1) - 1;
+  return std::max(root.snapshots().highest, recoveries << kSnapshotCounterBits) + 1;
+}
+
+bool is_snapshot_over(const Tables& root, SnapshotNumber number) {
+  return !root.settings().importing && number < next_snapshot_number(root) &&
+         !root.snapshots().records.contains(number);
+}
+
+Error no_such_snapshot(SnapshotNumber number) {
+  return {
+      Code::kNotFound,
+      fmt::format("snapshot {} was deleted, or never existed; see: dogfs snapshot list", number),
+      Reason::kNoSnapshot};
+}
+
+Result<> check_new_snapshot(const Tables& root, const CreateTreeSnapshot& wanted) {
+  TRY_VOID(parse_path(wanted.path));
+  TRY_VOID(check_snapshot_name(wanted.name));
+  size_t complete = 0;
+  for (const auto& [number, other] : root.snapshots().records) {
+    if (!other.directory) continue;
+    ++complete;
+    if (other.name == wanted.name && other.path == wanted.path)
+      return fail(Code::kExists, "{} has a snapshot {} already; choose another name",
+                  shown(wanted.path), shown(wanted.name));
+  }
+  if (complete < kTreeSnapshotsMax) return {};
+  return fail(Code::kTooLarge, "the cluster has {} snapshots, which is the limit; delete some",
+              complete);
+}
+
+Result<InodeId> directory_to_snapshot(const Tables& tables, std::string_view path) {
+  TRY(place, resolve(tables, path));
+  if (!place.entry || in_packs(tables, path))
+    return fail(Code::kNotFound, "there is no directory {}", shown(path));
+  if (place.entry->kind == EntryKind::kDirectory) return place.entry->id;
+  return fail(Code::kPrecondition, Reason::kNotDirectory,
+              "{} is a file; take a snapshot of its directory", shown(path));
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const CreateTreeSnapshot& operation) {
+  TRY_VOID(check_manages_snapshots(entry));
+  TRY_VOID(check_new_snapshot(tables, operation));
+  const SnapshotCut cut = operation.cut.value_or(SnapshotCut());
+  TreeSnapshot record{.number = cut.number,
+                      .name = operation.name,
+                      .path = operation.path,
+                      .directory = cut.directory,
+                      .created = entry.wall,
+                      .clock = tables.settings().trash_clock,
+                      .keep_until = operation.keep_until,
+                      .origin = operation.origin,
+                      .unsealed_files = cut.unsealed_files};
+  const auto& records = tables.snapshots().records;
+  if (cut.number == 0 && !tables.partitioned()) {
+    TRY(directory, directory_to_snapshot(tables, operation.path));
+    record.number = next_snapshot_number(tables);
+    record.directory = directory;
+    tables.begin_tree_snapshot(record);
+  } else if (records.contains(cut.number) && !records.at(cut.number).directory) {
+    tables.put_row(key::tree_snapshot(record.number), encode(record));
+  } else {
+    return fail(Code::kUnavailable,
+                "the metadata groups changed while the snapshot was taken; try again");
+  }
+  return TreeSnapshotCreated{record.number, record.created, record.unsealed_files};
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const DeleteTreeSnapshot& operation) {
+  TRY_VOID(check_manages_snapshots(entry));
+  const auto found = tables.snapshots().records.find(operation.number);
+  if (found == tables.snapshots().records.end() || !found->second.directory)
+    return fail(no_such_snapshot(operation.number));
+  if (const int64_t left = seconds_still_kept(tables, found->second, entry.wall); left > 0)
+    return fail(Code::kDenied,
+                "snapshot {} of {} was created with --keep-until, and cannot be deleted for "
+                "another {} seconds",
+                shown(found->second.name), shown(found->second.path), left);
+  tables.put_row(key::tree_snapshot(operation.number), std::nullopt);
+  return Done{};
+}
+
+Response apply(Tables& tables, const EntryContext& entry, const StepTreeSnapshots& operation) {
+  if (operation.create) return apply(tables, entry, *operation.create);
+  if (operation.remove != 0) return apply(tables, entry, DeleteTreeSnapshot{operation.remove});
+  if (const auto& begun = operation.begin; begun && begun->number > tables.snapshots().highest) {
+    TRY_VOID(Tables::check(key::tree_snapshot(begun->number), encode(*begun)));
+    tables.begin_tree_snapshot(*begun);
+  }
+  for (const SnapshotNumber number : operation.forget) forget_tree_snapshot(tables, number);
+  for (const std::string& old : operation.prune) prune_old_row(tables, old);
+  return Done{};
+}
+
+QueryResponse answer_query(const Tables& tables, const TreeSnapshotsQuery& query) {
+  if (tables.group().slots.group() != kRootGroup) return Referral{};
+  TreeSnapshotListing page;
+  const auto& records = tables.snapshots().records;
+  for (auto at = records.upper_bound(query.after); at != records.end() && page.next == 0; ++at) {
+    if (!at->second.directory || (!query.name.empty() && at->second.name != query.name)) continue;
+    page.snapshots.push_back(at->second);
+    if (page.snapshots.size() == kSnapshotsPerPage) page.next = at->first;
+  }
+  return page;
+}
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,190 @@
+#include "core/namespace/snapshots/changes.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <ranges>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/mutation.h"
+#include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/api/pack_path.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/rules/snapshots/records.h"
+#include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+namespace {
+
+std::string path_of_change(const std::string& directory, std::string_view name) {
+  return fmt::format("{}/{}", directory == "/" ? "" : directory, name);
+}
+
+class ChangeFinder {
+ public:
+  ChangeFinder(SnapshotView& view, const SnapshotChangesQuery& query, InodeId top, RowBudget budget)
+      : source_(view.source()),
+        own_(source_.own()),
+        query_(query),
+        from_(view.snapshot()),
+        top_(top),
+        budget_(budget),
+        paths_{{top, query.path}} {}
+
+  SnapshotChanges page() && {
+    std::string key = query_.files.empty() ? scan_old_rows() : scan_names();
+    if (!source_.wants().empty()) hinder({});
+    const SlotRange slots = own_.group().slots;
+    const SlotRange searched =
+        query_.files.empty() ? SlotRange() : slots_of_names(top_, source_.mark(from_, top_));
+    if (!key.empty())
+      out_.next = {slots.first, std::move(key)};
+    else if (slots.last < searched.last)
+      out_.next = {std::max<uint32_t>(slots.last + 1, searched.first)};
+    return std::move(out_);
+  }
+
+ private:
+  bool is_full() const {
+    return !budget_.left() || out_.changes.size() == limits::kListPageMax ||
+           bytes_ >= limits::kListedBytesMax;
+  }
+
+  // Both return the key that the next page begins with; empty at the end of the group.
+  std::string scan_old_rows() {
+    const KeyInterval all = key::all_old_rows();
+    std::string compared;
+    for (Cursor at = own_.rows().seek(std::max(all.begin, query_.position.key));
+         at.valid() && at.key() < all.end; at.next()) {
+      const SnapshotNumber number = key::number_of_old(at.key());
+      if (number >= from_ && number < query_.until) {
+        const std::string key = key::old_key_of(at.key()).key;
+        if (std::exchange(compared, key) != key) compare(key);
+      }
+      if (is_full()) return std::string(at.key()) + '\0';
+    }
+    return {};
+  }
+
+  std::string scan_names() {
+    KeyInterval names = key::all_of(top_.value, Tag::kDentry);
+    if (query_.position.key.starts_with(names.begin)) names.begin = query_.position.key;
+    for (SnapshotNameCursor at(own_, from_, names, source_.mark(from_, top_)); at.valid();
+         at.next()) {
+      if (!at.value().empty() &&
+          std::ranges::binary_search(query_.files, decode_dentry(at.value(), top_)->id.value))
+        add(top_, key::parse(at.key())->tail, {{}, NameKind::kFile, NameKind::kFile, true});
+      if (is_full()) return at.key() + '\0';
+    }
+    return {};
+  }
+
+  void compare(const std::string& key) {
+    const key::Parsed parsed = *key::parse(key);
+    const InodeId id(parsed.id);
+    if (parsed.tag != Tag::kDentry && parsed.tag != Tag::kFile && parsed.tag != Tag::kDirectory)
+      return;
+    if (own_.partitioned() && !own_.owns_slot(last_owner(own_.rows(), parsed))) return;
+    const OldRow before = own_.row_at(from_, key);
+    const OldRow after = own_.row_at(query_.until, key);
+    if (before == after) return;
+    if (parsed.tag == Tag::kDentry) {
+      add(id, parsed.tail, {{}, kind_of(parsed, before), kind_of(parsed, after)});
+    } else if (before.exists() && after.exists() && before.directory == after.directory) {
+      parsed.tag == Tag::kFile ? compare_file(file_in(parsed), before, after)
+                               : compare_directory(id, before, after);
+    }
+  }
+
+  static NameKind kind_of(const key::Parsed& name, const OldRow& row) {
+    if (!row.exists()) return NameKind::kAbsent;
+    const bool is_file = decode_dentry(row.value, InodeId(name.id))->kind == EntryKind::kFile;
+    return is_file ? NameKind::kFile : NameKind::kDirectory;
+  }
+
+  // Pins, locks and the places of the bytes are no change.
+  void compare_file(FileHandle file, const OldRow& before, const OldRow& after) {
+    const FileRow a = *decode<FileRow>(before.value);
+    const FileRow b = *decode<FileRow>(after.value);
+    const bool is_same = a.changes == b.changes && a.modified == b.modified &&
+                         a.shown_length() == b.shown_length() && a.attributes == b.attributes;
+    // Mutant M4514: a diff misses the files that were changed in place.
+    if (a.state == FileState::kSpan || is_same || MUTANT("M4514")) return;
+    add(after.directory, b.posix.place ? b.posix.place->name : "",
+        {{}, NameKind::kFile, NameKind::kFile, true, b.posix.place ? InodeId() : file.file});
+  }
+
+  void compare_directory(InodeId id, const OldRow& before, const OldRow& after) {
+    const DirectoryRow a = *decode<DirectoryRow>(before.value);
+    const DirectoryRow b = *decode<DirectoryRow>(after.value);
+    if (a.attributes != b.attributes || a.layout() != b.layout() || a.quota != b.quota)
+      add(id, "", {{}, NameKind::kDirectory, NameKind::kDirectory, true});
+  }
+
+  void add(InodeId directory, std::string_view name, SnapshotChange change) {
+    const std::string& path = lasting_path(directory);
+    if (path.empty() || is_hidden_name(name) || name == kLastPiece) return;
+    change.path = name.empty() ? path : path_of_change(path, name);
+    if (is_at_or_below(change.path, kPacksDirectory)) return;
+    bytes_ += change.path.size();
+    out_.changes.push_back(std::move(change));
+  }
+
+  // Empty unless the directory lies below the top in both snapshots, in the same directories.
+  const std::string& lasting_path(InodeId directory) {
+    std::vector<std::pair<InodeId, std::string>> way;
+    InodeId above = directory;
+    while (paths_.try_emplace(above).second) {
+      const auto before = source_.try_row(from_, key::directory(above));
+      const auto after = source_.try_row(query_.until, key::directory(above));
+      if (!before || !after || before->name.empty() || before->name != after->name) break;
+      const InodeId parent = decode<DirectoryRow>(before->value)->parent;
+      if (parent != decode<DirectoryRow>(after->value)->parent) break;
+      way.emplace_back(std::exchange(above, parent), before->name);
+    }
+    for (const auto& [id, name] : std::views::reverse(way)) {
+      const std::string& path = paths_.at(std::exchange(above, id));
+      if (!path.empty() && path.size() < limits::kPathBytesMax)
+        paths_[id] = path_of_change(path, name);
+    }
+    return paths_.at(directory);
+  }
+
+  SnapshotSource& source_;
+  const Tables& own_;
+  const SnapshotChangesQuery& query_;
+  const SnapshotNumber from_;
+  const InodeId top_;
+  const RowBudget budget_;
+  std::map<InodeId, std::string> paths_;
+  SnapshotChanges out_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace
+
+QueryResponse page_of_changes(SnapshotView& view, const SnapshotChangesQuery& query,
+                              RowBudget budget) {
+  const Tables& own = view.source().own();
+  const uint32_t slot = query.position.first_slot;
+  if (slot >= kSlots || query.until < view.snapshot())
+    return fail(Code::kInvalid, "a query for changes needs a slot, and the earlier snapshot first");
+  if (!own.owns_slot(Slot(static_cast<uint16_t>(slot))))
+    return Referral{{.slot = slot, .directory = {}}};
+  for (const SnapshotNumber number : {view.snapshot(), query.until}) {
+    const auto record = own.snapshots().records.find(number);
+    if (record == own.snapshots().records.end()) return fail(no_such_snapshot(number));
+    if (!is_at_or_below(query.path, record->second.path))
+      return fail(Code::kInvalid, "snapshot {} has only {}, not all of {}",
+                  shown(record->second.name), shown(record->second.path), shown(query.path));
+  }
+  TRY(top, directory_to_snapshot(view.machine().tables(), query.path));
+  return ChangeFinder(view, query, top, budget).page();
+}
+
+}  // namespace dogfs::metadata

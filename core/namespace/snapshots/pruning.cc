@@ -1,0 +1,75 @@
+#include "core/namespace/snapshots/pruning.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+
+#include "core/base/mutation.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+
+// The rows of directories tell where all other rows lay. The absence of a new file keeps its later
+// states from being saved.
+bool is_needed_everywhere(Tag tag, bool exists) {
+  return tag == Tag::kFile ? !exists : tag != Tag::kDentry && tag != Tag::kVersionId;
+}
+
+void OldRowJudge::judge(const OldKey& from, std::vector<std::string>& unneeded) {
+  const auto& records = source_.own().snapshots().records;
+  const key::Parsed key = *key::parse(from.key);
+  const std::string first = key::old_row(from.key, 0);
+  SnapshotNumber number = 0;
+  for (Cursor at = source_.own().rows().seek(first);
+       at.valid() && key::is_same_old_key(first, at.key()); at.next()) {
+    const SnapshotNumber before = std::exchange(number, key::number_of_old(at.key()));
+    if (number < from.number) continue;
+    const OldRow row = *decode<OldRow>(at.value());
+    if (std::none_of(std::reverse_iterator(records.upper_bound(number)),
+                     std::reverse_iterator(records.upper_bound(before)),
+                     [&](const auto& served) { return needs(served.first, key, row); }))
+      unneeded.emplace_back(at.key());
+  }
+}
+
+bool OldRowJudge::needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row) {
+  const auto found = root_.snapshots().records.find(snapshot);
+  // Mutant M4507: pruning ignores a snapshot that is not complete yet.
+  if (found == root_.snapshots().records.end() || !found->second.directory) return !MUTANT("M4507");
+  const TreeSnapshot& record = found->second;
+  if (is_needed_everywhere(key.tag, row.exists())) return true;
+  if (key.tag != Tag::kFile) {
+    if (lay_below(record, InodeId(key.id))) return true;
+    // The name may be on the way down to the snapshot's directory.
+    return record.path.contains(key.tail) &&
+           (record.path + '/').contains('/' + std::string(key.tail) + '/');
+  }
+  // Copies share spans, and hard links lead to a file, from any directory.
+  if (peek_file_state(row.value) == FileState::kSpan || lay_below(record, row.directory))
+    return true;
+  // Mutant M4506: pruning ignores hard links.
+  return decode<FileRow>(row.value)->posix.is_linked() && !MUTANT("M4506");
+}
+
+// While a row is missing, the answer is no, so that the other snapshots add their wants.
+bool OldRowJudge::lay_below(const TreeSnapshot& record, InodeId directory) {
+  std::set<InodeId> way;
+  bool is_below = false;
+  while (directory) {
+    const auto known = below_.find({record.number, directory});
+    if (known != below_.end() || directory == record.directory) {
+      is_below = known == below_.end() || known->second;
+      break;
+    }
+    if (!way.insert(directory).second) break;
+    const auto row = source_.try_row(record.number, key::directory(directory));
+    const InodeId then =
+        row && row->exists() ? decode<DirectoryRow>(row->value)->parent : InodeId();
+    // Mutant M4505: pruning follows the parents of today.
+    directory = MUTANT("M4505") ? source_.own().parent(directory) : then;
+  }
+  for (const InodeId passed : way) below_[{record.number, passed}] = is_below;
+  return is_below;
+}
+
+}  // namespace dogfs::metadata

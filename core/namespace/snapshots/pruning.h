@@ -1,0 +1,35 @@
+#pragma once
+// OldRowJudge: finds the old rows of a group that no tree snapshot needs. A snapshot needs the rows
+// that lay below its directory at its moment. Lives within one run of a read.
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/namespace/snapshots/snapshot_source.h"
+
+namespace dogfs::metadata {
+
+// Whether the old row is needed by any snapshot that it serves, of whatever directory.
+bool is_needed_everywhere(Tag tag, bool exists);
+
+class OldRowJudge {
+ public:
+  // `root`: a replica of the root group. A snapshot that is not complete there needs every row.
+  OldRowJudge(SnapshotSource& source, const Tables& root) : source_(source), root_(root) {}
+
+  // Adds the keys of the unneeded old rows of `from.key`, from `from.number` on. The verdict is
+  // void if the source gets wants.
+  void judge(const OldKey& from, std::vector<std::string>& unneeded);
+
+ private:
+  bool needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row);
+  bool lay_below(const TreeSnapshot& record, InodeId directory);
+
+  SnapshotSource& source_;
+  const Tables& root_;
+  std::map<std::pair<SnapshotNumber, InodeId>, bool> below_;
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,126 @@
+#include "core/namespace/snapshots/snapshot_source.h"
+
+#include <algorithm>
+
+#include "core/namespace/partition/hindrance.h"
+#include "core/namespace/partition/row_locks.h"
+#include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+namespace {
+
+// Beyond this the own group's names are fetched like any others, so that other work can run.
+constexpr uint64_t kSkippedNamesPerRun = kRowsPerTurn / 2;
+constexpr uint32_t kSnapshotLevelsAhead = 3;
+constexpr uint32_t kFirstSnapshotReach = 16;
+
+}  // namespace
+
+SnapshotSource::SnapshotSource(const Tables& own, FetchedRows& fetched)
+    : own_(own), fetched_(fetched) {
+  fetched_.learn(own.group().slots);
+}
+
+uint32_t SnapshotSource::reach() const {
+  return kFirstSnapshotReach << 2 * std::min(fetched_.rounds, 3U);
+}
+
+void SnapshotSource::want(SnapshotNumber snapshot, SlotRange slots, KeyInterval keys,
+                          uint32_t names) {
+  wants_.push_back({snapshot, slots, std::move(keys), names, descends_ ? kSnapshotLevelsAhead : 0});
+}
+
+const std::string& SnapshotSource::unscanned(const FetchedRows::Group* group,
+                                             SnapshotNumber snapshot, const std::string& begin) {
+  if (group == nullptr || !group->scanned.contains(snapshot)) return begin;
+  const KeyInterval* known = group->scanned.at(snapshot).around(begin);
+  return known != nullptr ? known->end : begin;
+}
+
+// A group keeps old rows of its copies, too. But only the owner knows that a row did not exist.
+std::optional<OldRow> SnapshotSource::try_row(SnapshotNumber snapshot, const std::string& key) {
+  const auto& fetched = fetched_.rows[snapshot];
+  if (const auto known = fetched.find(key); known != fetched.end()) return known->second;
+  const key::Parsed parsed = *key::parse(key);
+  if (snapshot == 0 && parsed.tag != Tag::kBlock) require_readable(own_, key);
+  OldRow held = snapshot == 0 ? OldRow{std::string(own_.rows().find(key).value_or(""))}
+                              : own_.row_at(snapshot, key);
+  if (held.exists() || !own_.partitioned()) return held;
+  const bool may_be_spread = is_name_key(parsed) && snapshot != 0;
+  const Slot owner =
+      owning_slot(parsed, may_be_spread ? mark(snapshot, InodeId(parsed.id)) : nullptr);
+  if (own_.owns_slot(owner) || unscanned(fetched_.group_of(owner), snapshot, key) != key)
+    return held;
+  want(snapshot, SlotRange::of(owner), {key, {}}, 0);
+  return std::nullopt;
+}
+
+OldRow SnapshotSource::row(SnapshotNumber snapshot, const std::string& key) {
+  auto found = try_row(snapshot, key);
+  if (!found) hinder({});
+  return *std::move(found);
+}
+
+const SharedDirectory* SnapshotSource::mark(SnapshotNumber snapshot, InodeId directory) {
+  if (!own_.partitioned()) return nullptr;
+  auto known = marks_.find({snapshot, directory});
+  if (known == marks_.end()) {
+    if (!own_.owns(directory)) row(snapshot, key::directory(directory));
+    const auto& fetched = fetched_.rows[snapshot];
+    const auto sent = fetched.find(key::shared(directory));
+    const auto mark = sent != fetched.end() && sent->second.exists()
+                          ? *unpack<SharedDirectory>(sent->second.value)
+                          : last_mark(own_.rows(), directory);
+    known = marks_.try_emplace({snapshot, directory}, mark).first;
+  }
+  return known->second ? &*known->second : nullptr;
+}
+
+void SnapshotSource::scan_own(SnapshotNumber snapshot, const KeyInterval& keys, Name& least) {
+  const SlotRange slots = own_.group().slots;
+  const std::string& from = unscanned(fetched_.group_of(Slot(slots.first)), snapshot, keys.begin);
+  if (from >= least.key) return;
+  SnapshotNameCursor at(own_, snapshot, {from, least.key},
+                        mark(snapshot, InodeId(key::id_of(keys.begin))));
+  for (; at.valid() && at.value().empty(); at.next()) {
+    if (++skipped_ <= kSkippedNamesPerRun) continue;
+    want(snapshot, slots, {from, keys.end}, reach());
+    hinder({});
+  }
+  if (at.valid()) least = {at.key(), at.value()};
+}
+
+std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber snapshot,
+                                                               const KeyInterval& keys,
+                                                               SlotRange slots) {
+  const SharedDirectory* naming = mark(snapshot, InodeId(key::id_of(keys.begin)));
+  Name least{keys.end, {}};
+  const auto& fetched = fetched_.rows[snapshot];
+  for (auto at = fetched.lower_bound(keys.begin); at != fetched.end() && at->first < least.key;
+       ++at)
+    if (at->second.exists() && slots.contains(owning_slot(*key::parse(at->first), naming)))
+      least = {at->first, at->second.value};
+  if (slots.meets(own_.group().slots)) scan_own(snapshot, keys, least);
+
+  // Each other group must vouch that it has no name before the least.
+  const size_t wanted = wants_.size();
+  for (uint32_t next = slots.first; next <= slots.last;) {
+    const Slot slot(static_cast<uint16_t>(next));
+    const FetchedRows::Group* group = fetched_.group_of(slot);
+    const auto behind = fetched_.groups.upper_bound(GroupId(next));
+    next = behind == fetched_.groups.end() ? kSlots : behind->first.value;
+    if (group != nullptr) next = uint32_t{group->slots.last} + 1;
+    const std::string& from = unscanned(group, snapshot, keys.begin);
+    if (own_.owns_slot(slot) || from >= least.key) continue;
+    const auto last = static_cast<uint16_t>(std::min<uint32_t>(next - 1, slots.last));
+    // Only the scan that the read waits for reaches far.
+    want(snapshot, {slot.value, last}, {from, keys.end},
+         wanted == 0 ? reach() : kFirstSnapshotReach);
+  }
+  if (wants_.size() > wanted) hinder({});
+  if (least.value.empty()) return std::nullopt;
+  return least;
+}
+
+}  // namespace dogfs::metadata

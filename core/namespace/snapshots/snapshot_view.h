@@ -1,0 +1,87 @@
+#pragma once
+// SnapshotView: a state machine that seems to hold the tree of one snapshot, so that the ordinary
+// queries can run on it. It loads each row when a query first uses it. Blocks, keys and servers are
+// those of today. Above the snapshot's directory it shows only the way down, because old rows of
+// other names are not kept. Lives within one run of a read.
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/namespace/partition/own_view.h"
+#include "core/namespace/partition/shares.h"
+#include "core/namespace/snapshots/snapshot_source.h"
+#include "core/namespace/state_machine.h"
+#include "core/namespace/store/groups/row_guard.h"
+#include "core/namespace/store/snapshots/snapshot_index.h"
+
+namespace dogfs::metadata {
+
+// Whether Question::snapshot applies to the query.
+bool reads_tree(const Query& query);
+
+class SnapshotView final : private RowGuard {
+ public:
+  // Runs `read` on a view. If the source then has wants, `read` was cut short. kNotFound: the
+  // snapshot is gone, or lacks a file that was named by its handle. kUnavailable.
+  static Result<> run(SnapshotSource& source, SnapshotNumber snapshot,
+                      const std::function<void(SnapshotView&)>& read);
+  SnapshotView(const SnapshotView&) = delete;
+  SnapshotView& operator=(const SnapshotView&) = delete;
+
+  const StateMachine& machine() const { return machine_; }
+  SnapshotSource& source() const { return source_; }
+  SnapshotNumber snapshot() const { return record_.number; }
+
+  // Call it before a query. If that lists a directory whose names lie in several groups, the view
+  // from then on shows only this group's names there, each with all below it: the group's share.
+  std::optional<Spread> focus(const Query& query);
+  Share share_of_keys(ObjectsQuery query, const Portion& portion) const;
+  // After a miss: the group that is the better place for the query.
+  std::optional<Elsewhere> better_group() const;
+
+ private:
+  struct Scan {
+    KeyInterval rest;
+    SlotRange slots;
+  };
+  SnapshotView(SnapshotSource& source, const TreeSnapshot& record);
+
+  void read(const std::string& key) override;
+  void read_first(const KeyInterval& keys, SlotRange slots) override;
+  // A snapshot has no sums and no pins, and nothing writes to it.
+  void read_sum(InodeId) override {}
+  void read_facts(FileHandle) override {}
+  void read_backlog() override {}
+  void write(const std::string&, InodeId) override {}
+  void link(const DentryRow&) override {}
+  void count(InodeId) override {}
+  void give_out(uint64_t, Tag) override {}
+
+  void find_way_down();
+  bool shows(const key::Parsed& name);
+  void load(const std::string& key, OldRow row);
+  std::optional<InodeId> focus_on_keys(const ObjectsQuery& query);
+  std::optional<DirectoryRow> todays_bucket(std::string_view name, InodeId id);
+  void want_neighbours(const std::string& missing);
+  void want_next_entries(Scan scan);
+
+  SnapshotSource& source_;
+  const TreeSnapshot& record_;
+  StateMachine machine_;
+  Tables& tables_;
+  ShownSnapshot shown_;
+  std::set<std::string> known_;  // loaded, or known not to exist
+  bool has_way_down_ = false;
+  std::map<InodeId, std::vector<std::string>> only_names_;  // that these directories show
+  InodeId shared_out_;
+  // For reading ahead.
+  std::map<InodeId, Scan> scans_;
+  size_t names_ahead_ = 0;
+  std::vector<std::string> files_;  // that name several blocks or hard links
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,82 @@
+#include "nodes/client/snapshots/tree_snapshots.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/namespace/api/path.h"
+#include "nodes/client/directory_pages.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/session.h"
+
+namespace dogfs::nodes {
+
+// The leader waits so long for open append blocks to be sealed.
+static constexpr Duration kTimeForSealsOfSnapshot = 15s;
+
+Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
+    Client& client, metadata::CreateTreeSnapshot wanted) {
+  CO_TRY_VOID(metadata::parse_path(wanted.path));
+  CO_TRY_VOID(metadata::check_snapshot_name(wanted.name));
+  const PutParts parts = client.put_parts();
+  Session patient =
+      parts.session.with_limit(parts.options.operation_limit + kTimeForSealsOfSnapshot);
+  CO_TRY(done, co_await patient.execute_for<metadata::TreeSnapshotCreated>(std::move(wanted)));
+  co_return done.value;
+}
+
+Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number) {
+  CO_TRY(done, co_await client.put_parts().session.execute(metadata::DeleteTreeSnapshot{number}));
+  co_return Changed{done.position};
+}
+
+Task<Result<std::vector<metadata::TreeSnapshot>>> list_tree_snapshots(Client& client,
+                                                                      std::string name) {
+  std::vector<metadata::TreeSnapshot> all;
+  metadata::TreeSnapshotsQuery query{.name = std::move(name)};
+  do {
+    auto page = co_await client.put_parts().session.query_for<metadata::TreeSnapshotListing>(query);
+    if (!page && page.error().is(Code::kUnsupported)) break;  // the leader is of an older release
+    if (!page) co_return fail(std::move(page).error());
+    all.insert(all.end(), page->value.snapshots.begin(), page->value.snapshots.end());
+    query.after = page->value.next;
+  } while (query.after != 0);
+  co_return all;
+}
+
+Task<Result<metadata::TreeSnapshot>> find_tree_snapshot(Client& client, std::string path,
+                                                        std::string name) {
+  CO_TRY_VOID(metadata::check_snapshot_name(name));
+  CO_TRY(named, co_await list_tree_snapshots(client, name));
+  std::erase_if(named,
+                [&](const auto& other) { return !metadata::is_at_or_below(path, other.path); });
+  if (!named.empty()) co_return std::ranges::max(named, {}, &metadata::TreeSnapshot::path);
+  co_return fail(
+      Code::kNotFound, Reason::kNoSnapshot,
+      "there is no snapshot {} of {} or of a directory above it; see: dogfs snapshot list",
+      metadata::shown(name), metadata::shown(path));
+}
+
+Task<Result<UseResult>> use_by_walk(Client& client, std::string path) {
+  CO_TRY(top, co_await client.attributes(path));
+  if (top.kind == metadata::EntryKind::kFile) co_return UseResult{{{top.length, 1}, {}}, {}};
+  UseResult sum;
+  std::set<InodeId> linked;
+  for (std::vector<std::string> left{std::move(path)}; !left.empty();) {
+    const std::string directory = std::move(left.back());
+    left.pop_back();
+    for (DirectoryPages pages(client, directory); !pages.at_end();) {
+      CO_TRY(entries, co_await pages.next());
+      sum.use.use.entries += entries.size();
+      for (const auto& [name, found] : entries) {
+        if (found.kind == metadata::EntryKind::kDirectory)
+          left.push_back(fmt::format("{}/{}", directory == "/" ? "" : directory, name));
+        else if (found.more_names == 0 || linked.insert(found.id).second)
+          sum.use.use.bytes += found.length;
+      }
+    }
+  }
+  co_return sum;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,53 @@
+#pragma once
+// HeldBlocks: the leader's loop that frees the blocks which no tree snapshot needs any more. It
+// asks all groups about a block when the block loses its last file, and again when a group that
+// named it drops an old row with that block. Owned by the GroupReplica; one thread.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <vector>
+
+#include "nodes/metadata/leader/leader_loop.h"
+#include "nodes/metadata/snapshots/snapshot_calls.h"
+
+namespace dogfs::nodes {
+
+struct HeldBlocksState {
+  std::set<BlockId> candidates_;
+  bool needs_pass_ = true;
+  std::optional<BlockId> pass_;                 // over all held blocks; it goes on here
+  std::map<GroupId, ReleasePosition> watched_;  // the groups that name some held block
+  bool had_snapshots_ = false;
+};
+
+class HeldBlocks final : public LeaderLoopWith<HeldBlocksState>, private RowFollower {
+ public:
+  HeldBlocks(Env& env, MetadataGroup& group, SnapshotCalls& calls)
+      : LeaderLoopWith(env, group), RowFollower(group), calls_(calls) {}
+
+  // The blocks of the old rows that this leader has dropped lately.
+  ReleasePosition end_of_releases() const { return {group_.term(), forgotten_ + released_.size()}; }
+  std::optional<ReleasePosition> releases(const snapshot_call::ReleasedBlocks& wanted,
+                                          std::vector<BlockId>& blocks) const;
+
+ private:
+  Task<> turn(Term term) override;
+  Duration pause() const override { return std::chrono::seconds(1); }
+  void row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) override;
+  void rows_replaced() override;
+
+  Task<> hear_of_releases();
+  // Takes those of the next candidates that this group does not name itself.
+  void take_candidates(std::vector<metadata::HeldBlock>& batch);
+  Task<Result<void>> free_unnamed(std::vector<metadata::HeldBlock> batch);
+
+  SnapshotCalls& calls_;
+  std::deque<BlockId> released_;
+  uint64_t forgotten_ = 0;  // so many came before
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,136 @@
+#pragma once
+// What the leaders of groups ask each other about tree snapshots, and SnapshotCalls, which sends
+// it. Any request may be sent again. Owned by the GroupReplica; one thread.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <variant>
+#include <vector>
+
+#include "core/namespace/snapshots/fetched_rows.h"
+#include "nodes/metadata/partition/read_calls.h"
+#include "nodes/metadata/state/metadata_group.h"
+
+namespace dogfs::nodes {
+
+class GroupDirectory;
+
+struct OpenAppendBlock {
+  metadata::FileHandle file;
+  BlockId block;
+  auto fields(this auto& self) { return std::tie(self.file, self.block); }
+};
+
+// How far a leader's list of the blocks that pruning has let go of was read.
+struct ReleasePosition {
+  Term term;
+  uint64_t count = 0;
+  auto fields(this auto& self) { return std::tie(self.term, self.count); }
+};
+
+namespace snapshot_call {
+
+struct Rows {
+  std::vector<metadata::SnapshotWant> wants;
+  auto fields(this auto& self) { return std::tie(self.wants); }
+};
+// The open append blocks of the files below a path.
+struct FindAppends {
+  std::string path;
+  auto fields(this auto& self) { return std::tie(self.path); }
+};
+// Begins to seal the group's blocks among these, and tells which of them are not sealed yet.
+struct SealAppends {
+  std::vector<OpenAppendBlock> blocks;
+  auto fields(this auto& self) { return std::tie(self.blocks); }
+};
+// Holds all writers, and waits a moment for the running transactions.
+struct Hold {
+  metadata::TransactionId hold;
+  auto fields(this auto& self) { return std::tie(self.hold); }
+};
+struct Begin {
+  std::string record;  // encoded
+  auto fields(this auto& self) { return std::tie(self.record); }
+};
+// Whether the group's tree is as it was when the snapshot began, and no outcome is on its way.
+struct Confirm {
+  metadata::SnapshotNumber number = 0;
+  std::optional<FreezeWanted> freeze = {};
+  auto fields(this auto& self) { return std::tie(self.number, self.freeze); }
+};
+struct Release {
+  metadata::TransactionId hold;
+  auto fields(this auto& self) { return std::tie(self.hold); }
+};
+// Which of these blocks an old row names.
+struct NamedBlocks {
+  std::vector<BlockId> blocks;
+  auto fields(this auto& self) { return std::tie(self.blocks); }
+};
+// The blocks of these slots that have lost an old row since.
+struct ReleasedBlocks {
+  metadata::SlotRange slots;
+  ReleasePosition since;
+  auto fields(this auto& self) { return std::tie(self.slots, self.since); }
+};
+
+// The order is part of the protocol.
+using Request = std::variant<Rows, ShareWanted, FindAppends, SealAppends, Hold, Begin, Confirm,
+                             Release, NamedBlocks, ReleasedBlocks>;
+
+// Each request has its own members.
+struct Reply {
+  metadata::SlotRange slots = {};
+  std::optional<metadata::SnapshotRows> rows = {};
+  std::string answer = {};  // of a share, encoded
+  metadata::ShareNotes notes = {};
+  std::vector<OpenAppendBlock> open = {};
+  bool confirmed = false;
+  uint64_t clock = 0;  // of the trash
+  std::vector<BlockId> blocks = {};
+  std::optional<ReleasePosition> position = {};  // absent: the list does not reach back so far
+  auto fields(this auto& self) {
+    return std::tie(self.slots, self.rows, self.answer, self.notes, self.open, self.confirmed,
+                    self.clock, self.blocks, self.position);
+  }
+};
+
+}  // namespace snapshot_call
+
+class SnapshotCalls {
+ public:
+  using Request = snapshot_call::Request;
+  using Reply = snapshot_call::Reply;
+  using Server = std::function<Task<Result<Reply>>(Request)>;
+
+  // `own` answers for this group while this server leads it.
+  SnapshotCalls(Env& env, MetadataGroup& group, GroupDirectory& directory, Server own)
+      : env_(env), group_(group), directory_(directory), own_(std::move(own)) {}
+
+  GroupDirectory& directory() { return directory_; }
+
+  // Errors: those of the request; kUnavailable, which names the group.
+  Task<Result<Reply>> ask(GroupId group, Request request);
+  struct Call {
+    GroupId group;
+    Request request;
+  };
+  // Side by side. The replies are in the order of the calls.
+  Task<Result<std::vector<Reply>>> ask_each(std::vector<Call> calls);
+  // The replies cover each slot once, whatever splits meanwhile.
+  Task<Result<std::vector<Reply>>> ask_all(Request request);
+
+ private:
+  Task<> make(Call call, Result<Reply>& reply);
+
+  Env& env_;
+  MetadataGroup& group_;
+  GroupDirectory& directory_;
+  const Server own_;
+};
+
+}  // namespace dogfs::nodes

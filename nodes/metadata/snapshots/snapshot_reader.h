@@ -1,0 +1,51 @@
+#pragma once
+// SnapshotReader: the reads of tree snapshots that begin in this group. It fetches the rows that a
+// read misses, and merges the groups' shares of a listing. It takes no lock and holds no writer.
+// Owned by the GroupReplica; one thread.
+
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/namespace/snapshots/snapshot_view.h"
+#include "nodes/metadata/snapshots/snapshot_calls.h"
+
+namespace dogfs::nodes {
+
+class SnapshotReader {
+ public:
+  // Authorises the question on the view, and answers it; by `instead`, unless that is empty.
+  using Instead = std::function<metadata::QueryResponse()>;
+  using Answerer = std::function<metadata::QueryResponse(
+      const metadata::StateMachine& view, rpc::Peer, metadata::Question, const Instead& instead)>;
+
+  // `root`: this server's replica of the root group.
+  SnapshotReader(Env& env, MetadataGroup& group, MetadataGroup& root, SnapshotCalls& calls)
+      : env_(env), group_(group), root_(root), calls_(calls) {}
+  void set_answerer(Answerer answerer) { answerer_ = std::move(answerer); }
+
+  // Errors of all calls: kNotFound for a deleted snapshot; kNotLeader; kUnavailable.
+  // Calls `read` until it leaves no wants in its source.
+  using Read = std::function<Result<void>(metadata::SnapshotSource&)>;
+  Task<Result<void>> read(Read read);
+  // The answer may be a referral.
+  Task<metadata::QueryResponse> answer(rpc::Peer peer, metadata::Question question);
+  Task<Result<snapshot_call::Reply>> share(ShareWanted wanted);
+
+ private:
+  Task<Result<void>> fetch(std::vector<metadata::SnapshotWant> wants,
+                           metadata::FetchedRows& fetched);
+  metadata::QueryResponse answer_on(metadata::SnapshotView& view, const rpc::Peer& peer,
+                                    const metadata::Question& question);
+  Task<metadata::QueryResponse> gather(ShareCaller caller, metadata::Question question,
+                                       metadata::SlotRange slots);
+
+  Env& env_;
+  MetadataGroup& group_;
+  MetadataGroup& root_;
+  SnapshotCalls& calls_;
+  Answerer answerer_;
+};
+
+}  // namespace dogfs::nodes

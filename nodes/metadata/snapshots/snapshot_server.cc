@@ -1,0 +1,185 @@
+#include "nodes/metadata/snapshots/snapshot_server.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/mutation.h"
+#include "core/env/nursery.h"
+#include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/tables.h"
+#include "nodes/metadata/leader/exports.h"
+#include "nodes/metadata/partition/coordinator.h"
+#include "nodes/metadata/snapshots/held_blocks.h"
+#include "nodes/metadata/snapshots/snapshot_reader.h"
+
+namespace dogfs::nodes {
+namespace {
+
+constexpr Duration kSnapshotWaitsForTransactions = std::chrono::milliseconds(200);
+constexpr Duration kLookAtTransactionsEvery = std::chrono::milliseconds(1);
+constexpr size_t kSealsPerSnapshotCall = 256;
+
+// A group holds the names of all directories above its own names.
+bool is_directory_below(const metadata::Tables& tables, InodeId directory, std::string_view top) {
+  const std::vector<InodeId> above = metadata::directories_from(tables, directory);
+  std::string path;
+  for (size_t i = above.size() - 1; i-- > 0;)
+    path.append("/").append(tables.name_of_directory(above[i]).value_or(""));
+  return above.back() == metadata::kRootDirectory &&
+         metadata::is_at_or_below(path.empty() ? "/" : path, top);
+}
+
+// The caller asks again if this fails.
+Task<> begin_seal_for_snapshot(MetadataGroup& group, OpenAppendBlock open) {
+  (void)co_await group.propose(metadata::BeginSeal{open.file, open.block});
+}
+
+}  // namespace
+
+Task<Result<std::string>> SnapshotServer::serve_packed(std::string request) {
+  CO_TRY(unpacked, metadata::unpack<snapshot_call::Request>(request));
+  CO_TRY(answered, co_await serve(std::move(unpacked)));
+  co_return metadata::pack(answered);
+}
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::serve(snapshot_call::Request request) {
+  if (!parts_.group.is_current()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  if (tables().settings().importing)
+    co_return fail(Code::kUnavailable, "an import is under way; try again later");
+  co_return co_await std::visit([this](auto& call) { return answer(std::move(call)); }, request);
+}
+
+SnapshotServer::Reply SnapshotServer::reply() const {
+  return {.slots = tables().group().slots, .clock = tables().settings().trash_clock};
+}
+
+Task<bool> SnapshotServer::outcomes_arrived() {
+  std::vector<metadata::TransactionId> writers;
+  for (const auto& [id, lock] : tables().locks())
+    if (!lock.claim.exclusive.empty()) writers.push_back(id);
+  const Instant end = parts_.env.now() + kSnapshotWaitsForTransactions;
+  for (const metadata::TransactionId& writer : writers)
+    while (tables().locks().contains(writer))
+      if (!co_await parts_.group.stepped().wait_until(end)) co_return false;
+  co_return true;
+}
+
+// --- Reads ---
+
+// Any state that has begun a snapshot has its rows, so only rows of the present need a barrier.
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Rows call) {
+  const auto is_begun = [this](const metadata::SnapshotWant& want) {
+    return tables().snapshots().records.contains(want.snapshot);
+  };
+  if (!std::ranges::all_of(call.wants, is_begun))
+    CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  CO_TRY(rows,
+         metadata::rows_for_snapshot_read(tables(), std::move(call.wants), parts_.group.budget()));
+  Reply out = reply();
+  out.rows = std::move(rows);
+  co_return out;
+}
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(ShareWanted call) {
+  CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  co_return co_await parts_.reader.share(std::move(call));
+}
+
+// --- The cut ---
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::FindAppends call) {
+  CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  Reply out = reply();
+  for (const auto& [file, directory] : tables().unsealed())
+    if (directory != tables().packs() && is_directory_below(tables(), directory, call.path))
+      out.open.push_back({file, tables().file(file)->extents.back().block});
+  co_return out;
+}
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::SealAppends call) {
+  CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  Reply out = reply();
+  std::vector<OpenAppendBlock> appending;
+  for (const OpenAppendBlock& open : call.blocks) {
+    const auto block = tables().block(open.block);
+    if (!block || !block->unsealed()) continue;
+    out.open.push_back(open);
+    if (block->state == metadata::BlockState::kAppending &&
+        appending.size() < kSealsPerSnapshotCall)
+      appending.push_back(open);
+  }
+  co_await nursery(parts_.env, [&](Nursery& seals) {
+    for (const OpenAppendBlock& open : appending)
+      seals.spawn(begin_seal_for_snapshot(parts_.group, open));
+    return seals.join();
+  });
+  co_return out;
+}
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Hold call) {
+  // Mutants M4500 and M4501 need a hold that is lost, as it is with a change of the leader.
+  if (MUTANT("M4500") || MUTANT("M4501")) co_return reply();
+  parts_.group.holds().place(call.hold, {});
+  const Instant end = parts_.env.now() + kSnapshotWaitsForTransactions;
+  while (!parts_.coordinator.is_idle() && parts_.env.now() < end)
+    co_await parts_.env.sleep(kLookAtTransactionsEvery);
+  co_return reply();
+}
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Begin call) {
+  CO_TRY(record, metadata::decode<metadata::TreeSnapshot>(call.record));
+  if (record.number > tables().snapshots().highest)
+    CO_TRY_VOID(co_await parts_.group.propose(metadata::StepTreeSnapshots{.begin = record}));
+  co_return reply();
+}
+
+// All groups have begun before any is asked. So if all confirm, each had the tree of its own
+// beginning at the moment between the two rounds.
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Confirm call) {
+  CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  // Mutant M4501: the cut ignores an outcome that is on its way.
+  const bool is_settled = MUTANT("M4501") || co_await outcomes_arrived();
+  const metadata::SnapshotIndex& own = tables().snapshots();
+  Reply out = reply();
+  // Mutant M4500: the cut ignores a change after the beginning.
+  out.confirmed = is_settled && own.highest == call.number && own.records.contains(call.number) &&
+                  (own.is_steady || MUTANT("M4500"));
+  if (!call.freeze) co_return out;
+  // An export has more rows than the tree, so none of them may have changed or be about to.
+  parts_.exports.close(call.freeze->replaces);
+  out.confirmed =
+      out.confirmed && tables().locks().empty() && !tables().journal().any_change(own.begun_at);
+  if (out.confirmed) CO_TRY_VOID(parts_.exports.open(call.freeze->export_id));
+  co_return out;
+}
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Release call) {
+  parts_.group.holds().release(call.hold);
+  co_return reply();
+}
+
+// --- Held blocks ---
+
+// The transaction that took a block from its last file may have yet to save that file's old row.
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::NamedBlocks call) {
+  if (tables().partitioned()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  // Mutant M4509: the answer does not wait for it.
+  if (!MUTANT("M4509") && !co_await outcomes_arrived())
+    co_return fail(Code::kUnavailable, "a transaction keeps rows locked; try again");
+  Reply out = reply();
+  for (const BlockId block : call.blocks)
+    if (tables().snapshots().named_blocks.contains(block)) out.blocks.push_back(block);
+  out.position = parts_.held.end_of_releases();
+  co_return out;
+}
+
+Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::ReleasedBlocks call) {
+  Reply out = reply();
+  out.position = parts_.held.releases(call, out.blocks);
+  co_return out;
+}
+
+}  // namespace dogfs::nodes
