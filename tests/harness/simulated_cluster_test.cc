@@ -80,6 +80,22 @@ TEST_CASE("threads share a simulated cluster, its clients and their open files")
   CHECK(cluster.broken_promises().empty());
 }
 
+TEST_CASE("a client at a snapshot reads the old files, and changes nothing") {
+  SimulatedCluster cluster(1);
+  BlockingClient& files = cluster.add_client();
+  files.put("/a", "old");
+  files.create_snapshot("/", "monday");
+  files.put("/a", "newer");
+  files.put("/b", "");
+  BlockingClient then = files.at_snapshot(files.snapshots().at(0).name);
+  CHECK_EQ(then.get("/a") + then.open("/a").read(1, 9), "oldld");
+  CHECK_EQ(then.list("/").back().bytes, 3);
+  CHECK_FALSE(then.exists("/b"));
+  CHECK(code_of([&] { then.remove("/a"); }) == Code::kDenied);
+  files.delete_snapshot("/", "monday");
+  CHECK(code_of([&] { then.get("/a"); }) == Code::kNotFound);
+}
+
 TEST_CASE("a put whose reply is lost has an unknown outcome, and is stored") {
   SimulatedCluster cluster(1);
   BlockingClient& files = cluster.add_client();

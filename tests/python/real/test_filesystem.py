@@ -28,6 +28,18 @@ def make_tree(fs, top, *names):
     fs.pipe({f"{top}/{name}": name.encode() for name in names})
 
 
+def test_a_snapshot_is_a_read_only_file_system(fs, files, top):
+    make_tree(fs, top, "a/b", "c")
+    files.create_snapshot(top, "monday")
+    fs.rm(f"{top}/a", recursive=True)
+    then = dogfs.DogFileSystem(client=files, snapshot="monday")
+    assert tree(then, top) == {"a/b": b"a/b", "c": b"c"} and then.read_text(f"{top}/a/b") == "a/b"
+    for change in (lambda: then.write_text(f"{top}/c", "new"), lambda: then.rm(f"{top}/c")):
+        with pytest.raises(OSError, match="read-only"):
+            change()
+    files.delete_snapshot(top, "monday")
+
+
 def test_changes_of_others_show_at_once(fs, files, top):
     path = f"{top}/file"
     assert not fs.exists(path) and fs.ls(top) == []
