@@ -68,7 +68,7 @@ Task<Result<UseResult>> use_by_walk(Client& client, std::string path) {
     for (DirectoryPages pages(client, directory); !pages.at_end();) {
       CO_TRY(entries, co_await pages.next());
       sum.use.use.entries += entries.size();
-      for (const auto& [name, found] : entries) {
+      for (const auto& [name, found, image] : entries) {
         if (found.kind == metadata::EntryKind::kDirectory)
           left.push_back(fmt::format("{}/{}", directory == "/" ? "" : directory, name));
         else if (found.more_names == 0 || linked.insert(found.id).second)

@@ -174,6 +174,9 @@ void add(CLI::App& admin, Output& output, const std::string& name, const std::st
   if (perform == import_all)
     command.add_flag("--force", request->force,
                      "Import even if users are locked out, or the cluster has retired keys");
+  else
+    command.add_flag("--no-snapshot", request->no_snapshot,
+                     "Take no snapshot; the data of the export may then be moved or freed");
   command.callback([&output, request, perform] {
     if (perform == export_all && request->local == "-") output.give_up_stdout();
     const auto target = find_cluster(request->cluster);

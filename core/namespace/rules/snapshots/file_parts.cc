@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -13,7 +14,6 @@
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/locks.h"
-#include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/piece_tree.h"
 #include "core/namespace/rules/posix/stretches.h"
