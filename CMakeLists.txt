@@ -92,6 +92,10 @@ dogfs_library(gateway         nodes/gateway         LINK gateway_s3 gateway_rest
 dogfs_text(gateway_rest nodes/gateway/rest/openapi.json nodes/gateway/rest/openapi.json.inc)
 dogfs_texts(gateway_console nodes/gateway/console/page nodes/gateway/console/page_files.inc)
 
+# Backups, over the gateway's S3 client.
+dogfs_library(backup_store nodes/backup/store LINK gateway_import)
+dogfs_library(backup       nodes/backup       LINK backup_store procedures)
+
 # Nodes wait: they perform what the pure code decides.
 dogfs_library(mount       nodes/mount      LINK s3 node_client)
 dogfs_library(node_server nodes/server     LINK transport wal)
@@ -113,7 +117,7 @@ dogfs_library(sim_record  sim/record       LINK sim_check)
 dogfs_library(sim_scenario  sim/run/scenario  LINK sim_check nlohmann_json::nlohmann_json)
 dogfs_library(sim_cluster   sim/run/cluster   LINK sim_scenario sim_world sim_record node_metadata node_chunk gateway_auth)
 dogfs_library(sim_faults    sim/run/faults    LINK sim_cluster)
-dogfs_library(sim_workloads sim/run/workloads LINK sim_faults procedures recovery_procedures gateway mount pugixml::pugixml)
+dogfs_library(sim_workloads sim/run/workloads LINK sim_faults procedures recovery_procedures gateway backup mount pugixml::pugixml)
 dogfs_library(sim_run       sim/run/runner    LINK sim_workloads)
 dogfs_text(sim_scenario scenarios/schema.json sim/run/scenario/scenario_schema.inc)
 dogfs_text(sim_run sim/run/runner/costs/ceilings.txt sim/run/runner/costs/ceilings.inc)
@@ -147,7 +151,7 @@ dogfs_library(files       tools/dogfs/files    LINK keys session transfer health
 dogfs_library(admin       tools/dogfs/admin    LINK files health)
 dogfs_library(recovery    tools/dogfs/recovery LINK session transfer recovery_procedures node_metadata)
 dogfs_library(server      tools/dogfs/server   LINK session recovery node_metadata node_chunk)
-dogfs_library(tool_gateway tools/gateway   LINK security server gateway tls)
+dogfs_library(tool_gateway tools/gateway   LINK security server gateway backup tls)
 dogfs_library(tool_mount  tools/mount      LINK server mount gateway_http PkgConfig::fuse3)
 dogfs_program(dogfs       tools/main       LINK cluster_commands security files admin recovery server tool_mount tool_gateway)
 dogfs_optional(dogfs tool_gateway DOGFS_GATEWAY)

@@ -1,6 +1,5 @@
 #include "tools/gateway/import_command.h"
 
-#include <cstdlib>
 #include <string>
 
 #include <CLI/CLI.hpp>
@@ -11,6 +10,7 @@
 #include "nodes/gateway/import/s3_import.h"
 #include "tools/dogfs/cli/text/terminal_text.h"
 #include "tools/dogfs/session/client_command.h"
+#include "tools/gateway/remote_store.h"
 
 namespace dogfs::tool {
 namespace {
@@ -24,35 +24,6 @@ struct ImportS3Request {
   std::string authorities;
   bool latest = false;
 };
-
-// The variables that other S3 clients read.
-Result<nodes::AccessKey> key_of_variables() {
-  const char* id = std::getenv("AWS_ACCESS_KEY_ID");
-  const char* secret = std::getenv("AWS_SECRET_ACCESS_KEY");
-  if (id == nullptr || secret == nullptr)
-    return fail(Code::kInvalid,
-                "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a key of the other store");
-  return nodes::AccessKey{.id = id, .secret = secret};
-}
-
-// "http://host:port/bucket/prefix"
-Result<nodes::ImportRequest> read_url(const std::string& url) {
-  const bool https = url.starts_with("https://");
-  const std::string_view rest =
-      std::string_view(url).substr(https || url.starts_with("http://") ? url.find("//") + 2 : 0);
-  const size_t slash = rest.find('/');
-  std::string host(rest.substr(0, slash));
-  if (host.find(':') == std::string::npos) host += https ? ":443" : ":80";
-  TRY(address, Address::parse(host));
-  nodes::ImportRequest out;
-  out.from.endpoint.address = address;
-  const std::string_view path = slash == rest.npos ? "" : rest.substr(slash + 1);
-  out.from.bucket = path.substr(0, path.find('/'));
-  if (path.size() > out.from.bucket.size()) out.prefix = path.substr(out.from.bucket.size() + 1);
-  if (out.from.bucket.empty())
-    return fail(Code::kInvalid, "{} names no bucket; write http://HOST:PORT/BUCKET", url);
-  return out;
-}
 
 void tell(Output& output, const nodes::ImportCounts& counts) {
   output.object({{"copied", counts.objects},
@@ -80,12 +51,11 @@ void tell(Output& output, const nodes::ImportCounts& counts) {
 }
 
 Task<Result<void>> import_s3(Context context, ImportS3Request request) {
-  CO_TRY(import, read_url(request.url));
-  CO_TRY(key, key_of_variables());
-  import.from.endpoint.key = std::move(key);
+  CO_TRY(remote, remote_store(request.url));
+  nodes::ImportRequest import;
+  import.from = {remote.endpoint, remote.bucket};
+  import.prefix = remote.prefix;
   import.from.endpoint.region = request.region;
-  if (const char* token = std::getenv("AWS_SESSION_TOKEN"))
-    import.from.endpoint.session_token = token;
   import.from.notice = [&output = context.output](const std::string& text) { output.note(text); };
   import.to = request.to.empty() ? import.from.bucket : request.to;
   if (import.to.starts_with('/')) import.to.erase(0, 1);

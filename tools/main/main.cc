@@ -21,6 +21,7 @@
 #include "tools/dogfs/server/init_command.h"
 #include "tools/dogfs/server/server_commands.h"
 #include "tools/dogfs/session/client_session.h"
+#include "tools/gateway/backup/backup_commands.h"
 #include "tools/gateway/container/container_commands.h"
 #include "tools/gateway/gateway_command.h"
 #include "tools/gateway/import_command.h"
@@ -57,12 +58,14 @@ void add_gateway_commands(CLI::App& app, CLI::App& admin, Output& output) {
 #ifdef DOGFS_GATEWAY
   add_gateway_command(app, output);
   add_import_command(app, output);
+  add_backup_commands(app, output);
   add_container_commands(app, output);
   add_user_commands(admin, output);
   add_root_key_commands(admin, output);
 #else
   for (const auto& [group, name] : {std::pair(&app, "gateway"),
                                     {&app, "import"},
+                                    {&app, "backup"},
                                     {&app, "container"},
                                     {&admin, "user"},
                                     {&admin, "root-key"}})

@@ -40,14 +40,6 @@ bool knows_authority(const Env& env) {
   return env.trust() != nullptr && !env.trust()->authorities().empty();
 }
 
-StoredKey with_public_half(const Env& env, const AccessKey& key, StoredKey stored) {
-  if (!knows_authority(env) || !trust::check_secret(key.secret)) return stored;
-  const crypto::Key seed = trust::client_seed(key.id, key.secret, trust::KeyUse::kClient);
-  stored.public_key = crypto::to_hex(crypto::view(crypto::public_key(seed)));
-  stored.endorsement = crypto::to_hex(trust::endorse(seed, env.trust()->authorities().front()));
-  return stored;
-}
-
 Result<void> check_access_key(const AccessKey& key) {
   const auto allowed = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
@@ -84,6 +76,14 @@ Error with_subject(Error error, std::string_view kind, std::string_view name) {
 }
 
 }  // namespace
+
+StoredKey with_public_half(const Env& env, const AccessKey& key, StoredKey stored) {
+  if (!knows_authority(env) || !trust::check_secret(key.secret)) return stored;
+  const crypto::Key seed = trust::client_seed(key.id, key.secret, trust::KeyUse::kClient);
+  stored.public_key = crypto::to_hex(crypto::view(crypto::public_key(seed)));
+  stored.endorsement = crypto::to_hex(trust::endorse(seed, env.trust()->authorities().front()));
+  return stored;
+}
 
 // Names appear in paths, ids and policies, so their characters are restricted.
 Result<void> check_user_name(std::string_view kind, std::string_view name) {

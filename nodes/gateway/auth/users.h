@@ -42,6 +42,9 @@ struct UserKey {
 // `kind`: "user", "group" or "policy". kInvalid.
 Result<void> check_user_name(std::string_view kind, std::string_view name);
 
+// Lets the key serve native clients under the certificate authority that `env` believes.
+StoredKey with_public_half(const Env& env, const AccessKey& key, StoredKey stored);
+
 class Users {
  public:
   // `root_secret` and `root_id`: of the root key; may be empty if no secret is read.

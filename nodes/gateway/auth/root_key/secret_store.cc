@@ -54,6 +54,10 @@ Result<StoredKey> SecretStore::stored_for(const trust::RootKeys& keys, const Acc
   return stored;
 }
 
+StoredKey SecretStore::adopted(const AccessKey& key, StoredKey stored) const {
+  return *stored_for({.current = root_identity(root_)}, key, std::move(stored));
+}
+
 Task<Result<trust::RootKeys>> SecretStore::root_keys() {
   const auto record = co_await records_.read(std::string(kRootKind), std::string(kRootRecord));
   if (!record && !record.error().is(Code::kNotFound)) co_return fail(record.error());

@@ -28,6 +28,8 @@ class SecretStore {
 
   // Nothing: the secret is not stored for this root key.
   std::optional<std::string> open(std::string_view id, const StoredKey& stored) const;
+  // The record of a key from another cluster, with its secret stored for this root key alone.
+  StoredKey adopted(const AccessKey& key, StoredKey stored) const;
   // Adds the record of a new key. kExists; kPrecondition: this root key does not count.
   Task<Result<void>> add(AccessKey key, StoredKey stored);
 

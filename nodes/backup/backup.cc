@@ -1,0 +1,141 @@
+#include "nodes/backup/backup.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "core/base/mutation.h"
+#include "core/base/words.h"
+#include "nodes/backup/store/store_lock.h"
+#include "nodes/backup/tree_saver.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
+
+namespace dogfs::backup {
+namespace {
+
+class BackupRun {
+ public:
+  BackupRun(Repository& repository, nodes::Client& client, const BackupOptions& options)
+      : repository_(repository),
+        client_(client),
+        options_(options),
+        crew_(repository.env(), options.observer),
+        lock_(repository),
+        packs_(repository) {}
+
+  Task<Result<BackedUp>> run() {
+    CO_TRY(top, co_await client_.attributes(options_.path));
+    if (top.kind != metadata::EntryKind::kDirectory || stays_with_cluster(options_.path))
+      co_return fail(Code::kInvalid,
+                     "{:?} is no directory of users' files; back up a directory above it",
+                     options_.path);
+    CO_TRY(status, co_await client_.cluster_status());
+    out_.manifest = {.cluster = status.settings.cluster, .path = options_.path};
+    if (const auto opened = co_await repository_.open();
+        !opened && !opened.error().is(Code::kNotFound))
+      co_return fail(opened.error());
+    if (const auto use = co_await client_.use(options_.path))
+      options_.observer.expects(use->use.use.bytes);
+    const auto work = [this](Nursery& children) { return run_locked(children); };
+    CO_TRY_VOID(co_await lock_.hold("a backup of " + options_.path, work));
+    out_.data_sent = packs_.bytes_sent(BlobKind::kData);
+    out_.records_sent = packs_.bytes_sent(BlobKind::kRecords);
+    co_return out_;
+  }
+
+ private:
+  Task<Result<void>> run_locked(Nursery& children) {
+    packs_.upload_in(children);
+    CO_TRY_VOID(co_await repository_.create());
+    CO_TRY(previous, co_await read_store());
+    CO_TRY_VOID(co_await crew_.patiently([this] { return take_snapshot(); }));
+    auto saved = co_await save_snapshot(std::move(previous));
+    // Mutant M4700: the manifest is stored before its data.
+    if (saved && MUTANT("M4700")) saved = co_await commit();
+    // After a failure these packs spare the next run their bytes.
+    if (auto finished = co_await packs_.finish(); saved) saved = std::move(finished);
+    if (saved) saved = co_await commit();
+    const auto deleted = co_await nodes::delete_tree_snapshot(client_, snapshot_.number);
+    if (!deleted && !deleted.error().is(Code::kNotFound))
+      repository_.options().notice("the backup's snapshot stays until the next backup: " +
+                                   deleted.error().message);
+    co_return saved;
+  }
+
+  // Gives the root of the previous backup.
+  Task<Result<std::vector<BlobId>>> read_store() {
+    CO_TRY(pending, co_await repository_.manifests("pending"));
+    CO_TRY(stored, co_await repository_.manifests());
+    out_.manifest.number = std::max(pending.last_number, stored.last_number) + 1;
+    CO_TRY_VOID(co_await repository_.load_index(Repository::Doomed::kIgnored));
+    CO_TRY_VOID(co_await repository_.cache_index());
+    std::vector<BlobId> previous;
+    for (Manifest& manifest : stored.intact)
+      if (manifest.cluster == out_.manifest.cluster && manifest.path == options_.path &&
+          !options_.read_all)
+        previous = std::move(manifest.root.blobs);
+    co_return previous;
+  }
+
+  // Other snapshots for this store are of runs that have ended.
+  Task<Result<void>> take_snapshot() {
+    const std::string stem = fmt::format("backup-{:.8}-", repository_.id());
+    CO_TRY(all, co_await nodes::list_tree_snapshots(client_));
+    for (const metadata::TreeSnapshot& left : all)
+      if (left.origin == metadata::SnapshotOrigin::kBackup && left.name.starts_with(stem))
+        (void)co_await nodes::delete_tree_snapshot(client_, left.number);
+    const metadata::CreateTreeSnapshot wanted{.path = options_.path,
+                                              .name = stem + repository_.new_name().substr(0, 8),
+                                              .origin = metadata::SnapshotOrigin::kBackup};
+    CO_TRY(created, co_await nodes::create_tree_snapshot(client_, wanted));
+    snapshot_ = created;
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> save_snapshot(std::vector<BlobId> previous) {
+    out_.manifest.taken = snapshot_.created;
+    const auto reader = client_.at_snapshot(snapshot_.number);
+    TreeSaver tree(repository_,
+                   {*reader, packs_, options_.observer, repository_.options().chunk_bytes},
+                   out_.manifest);
+    CO_TRY_VOID(co_await tree.save(std::move(previous)));
+    if (!out_.manifest.is_complete()) out_.first_failure = tree.first_failure();
+    if (snapshot_.unsealed_files > 0)
+      options_.observer.fails(
+          {Code::kUnavailable,
+           fmt::format("the last records of {} could not be sealed; see: dogfs status",
+                       counted(snapshot_.unsealed_files, "appended file"))});
+    out_.manifest.unreadable += snapshot_.unsealed_files;
+    co_return Result<void>();
+  }
+
+  // A prune that takes over the lock after confirm() finds the pending manifest.
+  Task<Result<void>> commit() {
+    const std::string name = fmt::format("{:010}-{}", out_.manifest.number, repository_.new_name());
+    const std::string bytes = encode_manifest(out_.manifest);
+    CO_TRY_VOID(co_await repository_.put_document("pending/" + name, bytes));
+    const auto confirmed = co_await lock_.confirm();
+    if (confirmed) CO_TRY_VOID(co_await repository_.put_document("backups/" + name, bytes));
+    (void)co_await repository_.store().remove("pending/" + name);
+    co_return confirmed;
+  }
+
+  Repository& repository_;
+  nodes::Client& client_;
+  const BackupOptions& options_;
+  Crew crew_;
+  StoreLock lock_;
+  PackWriter packs_;
+  metadata::TreeSnapshotCreated snapshot_;
+  BackedUp out_;
+};
+
+}  // namespace
+
+Task<Result<BackedUp>> back_up(Repository& repository, nodes::Client& client,
+                               BackupOptions options) {
+  BackupRun run(repository, client, options);
+  co_return co_await run.run();
+}
+
+}  // namespace dogfs::backup

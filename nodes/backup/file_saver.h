@@ -1,0 +1,21 @@
+#pragma once
+// Reads the data of one file from a cluster, and gives its chunks to a PackWriter. Holes are left
+// out, and a file with a customer's key stays encrypted with that key.
+
+#include "nodes/backup/crew.h"
+#include "nodes/backup/store/pack_writer.h"
+#include "nodes/client/client.h"
+
+namespace dogfs::backup {
+
+struct FileSaver {
+  nodes::Client& client;
+  PackWriter& packs;
+  const Observer& observer;
+  uint64_t chunk_bytes = 0;
+
+  // Sets the blobs and the holes of the record. It may be repeated after an error.
+  Task<Result<void>> save(const metadata::ImageFound& file, Record& record) const;
+};
+
+}  // namespace dogfs::backup

@@ -1,0 +1,59 @@
+#include "nodes/backup/store/blob_index.h"
+
+#include "core/base/coding.h"
+
+namespace dogfs::backup {
+
+std::string table_row(const BlobId& id, size_t length) {
+  Encoder row;
+  row.raw(view_of(id)).u32(static_cast<uint32_t>(length));
+  return std::move(row).take();
+}
+
+size_t BlobIndex::slot_for(const BlobId& id) const {
+  size_t slot = Decoder(view_of(id)).u64() % slots_.size();
+  while (slots_[slot] != 0 && blobs_[slots_[slot] - 1].id != id) slot = (slot + 1) % slots_.size();
+  return slot;
+}
+
+std::optional<size_t> BlobIndex::find(const BlobId& id) const {
+  const uint32_t entered = slots_[slot_for(id)];
+  return entered == 0 ? std::nullopt : std::optional<size_t>(entered - 1);
+}
+
+void BlobIndex::enter(size_t number) {
+  uint32_t& slot = slots_[slot_for(blobs_[number].id)];
+  if (slot == 0) slot = static_cast<uint32_t>(number + 1);
+}
+
+void BlobIndex::add(const PackedBlob& blob) {
+  if (blobs_.size() * 4 >= slots_.size() * 3) {
+    slots_.assign(slots_.size() * 2, 0);
+    for (size_t number = 0; number < blobs_.size(); ++number) enter(number);
+  }
+  blobs_.push_back(blob);
+  enter(blobs_.size() - 1);
+}
+
+void BlobIndex::add_table(size_t pack, std::string_view table) {
+  Pack& added = packs_[pack];
+  added.first = size();
+  uint32_t offset = 0;
+  for (Decoder in(table); !in.at_end() && !added.damaged;) {
+    const PackedBlob blob{blob_id_at(in.raw(kBlobIdBytes)), static_cast<uint32_t>(pack), offset,
+                          in.u32()};
+    added.damaged = !in.ok() || uint64_t{offset} + blob.length > added.bytes;
+    if (!added.damaged) add(blob);
+    offset += blob.length;
+  }
+  added.end = size();
+}
+
+std::string BlobIndex::table_of(const Pack& pack) const {
+  std::string table;
+  for (size_t number = pack.first; number < pack.end; ++number)
+    table += table_row(blobs_[number].id, blobs_[number].length);
+  return table;
+}
+
+}  // namespace dogfs::backup

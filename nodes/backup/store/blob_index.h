@@ -1,0 +1,61 @@
+#pragma once
+// BlobIndex: which pack holds a blob, in at most 48 bytes of memory for each blob. Owned by the
+// Repository. Pure. Blobs are numbered as they are added; of two with one id, find() gives the
+// first.
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "nodes/backup/store/format.h"
+
+namespace dogfs::backup {
+
+struct PackedBlob {
+  BlobId id{};
+  uint32_t pack = 0;
+  uint32_t offset = 0;
+  uint32_t length = 0;  // encrypted
+};
+
+struct Pack {
+  std::string name;
+  uint64_t bytes = 0;
+  size_t first =
+      0;  // its blobs have the numbers from here to `end`, if it was there before the run
+  size_t end = 0;
+  bool cached = false;  // an object of index/ repeats its table
+  bool doomed = false;  // a prune that was interrupted may still delete it
+  bool deleted = false;
+  bool damaged = false;  // some of its blobs cannot be found or read
+};
+
+// A pack's table has such a row for each blob.
+std::string table_row(const BlobId& id, size_t length);
+
+class BlobIndex {
+ public:
+  std::optional<size_t> find(const BlobId& id) const;
+  const PackedBlob& operator[](size_t number) const { return blobs_[number]; }
+  size_t size() const { return blobs_.size(); }
+  std::deque<Pack>& packs() { return packs_; }
+
+  void add(const PackedBlob& blob);
+  // Adds the blobs of the table that lie within the pack.
+  void add_table(size_t pack, std::string_view table);
+  std::string table_of(const Pack& pack) const;
+
+ private:
+  size_t slot_for(const BlobId& id) const;
+  void enter(size_t number);
+
+  std::deque<Pack> packs_;
+  std::deque<PackedBlob> blobs_;
+  // Open addressing; a slot has the number of a blob plus 1.
+  std::vector<uint32_t> slots_ = std::vector<uint32_t>(64);
+};
+
+}  // namespace dogfs::backup

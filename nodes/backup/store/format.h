@@ -1,0 +1,112 @@
+#pragma once
+// The values in a store, their bytes and their encryption (tools/manual/data/backup-format.md).
+// Pure. Decoders take bytes from anybody, and give kCorrupt.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "core/base/buffer.h"
+#include "core/base/error.h"
+#include "core/crypto/aead.h"
+#include "core/crypto/mac.h"
+#include "core/namespace/api/images/entry_image.h"
+
+namespace dogfs::backup {
+
+inline constexpr uint32_t kBackupFormat = 1;
+
+// A blob is a chunk of a file's data, or some records of a directory. Its id is a keyed hash.
+inline constexpr size_t kBlobIdBytes = 16;
+using BlobId = std::array<char, kBlobIdBytes>;
+inline std::string_view view_of(const BlobId& id) { return {id.data(), id.size()}; }
+BlobId blob_id_at(std::string_view bytes);
+
+// One entry of a directory.
+struct Record {
+  std::string name = {};
+  uint64_t sequence = 0;  // these two as in metadata::ImageFound
+  bool dormant = false;
+  metadata::EntryImage image = {};
+  uint64_t contents = 0;           // names the file's bytes in the source cluster
+  uint64_t link_group = 0;         // the same for all hard links of a file; 0: it has one name
+  std::vector<BlobId> blobs = {};  // the file's data, or the directory's records
+
+  void describe(auto& fields) {
+    fields(1, "name", name, limits::kNameBytesMax);
+    fields(2, "sequence", sequence);
+    fields(3, "dormant", dormant);
+    fields(4, "image", image);
+    fields.fixed(5, "contents", contents);
+    fields.fixed(6, "link_group", link_group);
+  }
+  // Whether the file of the source cluster still has these bytes. Ids recur after a repeated
+  // import, so length and time must agree, too.
+  bool has_bytes_of(const metadata::ImageFound& file) const {
+    return contents == file.contents && image.length == file.image.length &&
+           image.modified == file.image.modified;
+  }
+};
+
+// For a Record or an ImageFound. Entries sort as in the cluster: visible names come first.
+bool is_history(const auto& entry) { return entry.dormant || entry.sequence != 0; }
+auto rank_of(const auto& entry) {
+  return std::tuple(entry.sequence != 0, entry.dormant, std::string_view(entry.name),
+                    ~entry.sequence);
+}
+
+std::string encode_record(const Record& record);
+Result<std::vector<Record>> decode_records(std::string_view bytes);
+
+struct Manifest {
+  uint64_t number = 0;  // rises with each backup of the store
+  ClusterId cluster = {};
+  std::string path = {};
+  WallTime taken = {};
+  uint64_t files = 0;
+  uint64_t bytes = 0;
+  uint64_t unreadable = 0;  // files that are missing; only a backup without any is complete
+  Record root = {};
+  std::string object = {};  // its name in the store, which is not encoded
+
+  bool is_complete() const { return unreadable == 0; }
+  void describe(auto& fields) {
+    fields(1, "number", number);
+    fields(2, "cluster", cluster);
+    fields(3, "path", path, limits::kPathBytesMax);
+    fields(4, "taken", taken);
+    fields(5, "files", files);
+    fields(6, "bytes", bytes);
+    fields(7, "unreadable", unreadable);
+  }
+};
+
+std::string encode_manifest(const Manifest& manifest);
+Result<Manifest> decode_manifest(std::string_view bytes);
+
+// Encrypts with the keys that follow from a backup key. One thread at a time.
+class Sealer {
+ public:
+  explicit Sealer(const crypto::Key& backup_key);
+
+  BlobId id_of(std::string_view plain) const;
+  // Equal blobs give equal bytes, which are crypto::kTagBytes longer.
+  Buffer seal(const BlobId& id, std::string_view plain);
+  std::optional<Buffer> open(const BlobId& id, std::string_view sealed);
+  // A document carries its id, and opens only under its name.
+  Buffer seal_document(std::string_view name, std::string_view plain);
+  std::optional<Buffer> open_document(std::string_view name, std::string_view sealed);
+
+ private:
+  crypto::Mac ids_;
+  crypto::Aead cipher_;
+};
+
+// Tells keys apart, and reveals nothing of them.
+std::string key_fingerprint(const crypto::Key& backup_key);
+
+}  // namespace dogfs::backup

@@ -1,0 +1,90 @@
+#include "nodes/backup/store/pack_writer.h"
+
+#include <utility>
+
+#include "core/base/coding.h"
+#include "core/env/compute.h"
+
+namespace dogfs::backup {
+namespace {
+
+constexpr size_t kPackUploadsMax = 3;
+constexpr std::array<std::string_view, 2> kPackStems = {"packs/data-", "packs/tree-"};
+
+}  // namespace
+
+BlobKind kind_of(const Pack& pack) {
+  return pack.name.starts_with(kPackStems[0]) ? BlobKind::kData : BlobKind::kRecords;
+}
+
+Task<> PackWriter::wait_for_room() {
+  while (uploads_ >= kPackUploadsMax && state_) co_await uploaded_.wait();
+}
+
+Task<Result<BlobId>> PackWriter::add(BlobKind kind, Buffer plain) {
+  std::pair<BlobId, Buffer> blob;
+  const auto seal = [plain](Sealer& sealer) {
+    const BlobId id = sealer.id_of(plain.text());
+    return std::pair(id, sealer.seal(id, plain.text()));
+  };
+  if (plain.size() <= kSmallBlobBytes)
+    blob = seal(repository_.sealer());
+  else
+    blob =
+        co_await offload(repository_.env(), plain.size(), [key = repository_.options().key, seal] {
+          Sealer sealer(key);
+          return seal(sealer);
+        });
+  co_await wait_for_room();
+  if (!state_) co_return fail(state_.error());
+  if (!repository_.index().find(blob.first)) append(kind, blob.first, blob.second);
+  co_return blob.first;
+}
+
+Task<Result<void>> PackWriter::add_sealed(BlobKind kind, BlobId id, Buffer sealed) {
+  co_await wait_for_room();
+  if (state_) append(kind, id, sealed);
+  co_return state_;
+}
+
+void PackWriter::append(BlobKind kind, const BlobId& id, const Buffer& sealed) {
+  OpenPack& pack = open_[std::to_underlying(kind)];
+  BlobIndex& index = repository_.index();
+  const size_t full = repository_.options().pack_bytes / (kind == BlobKind::kData ? 1 : 4);
+  if (pack.bytes.empty()) {
+    pack.number = static_cast<uint32_t>(index.packs().size());
+    index.packs().push_back(
+        {std::string(kPackStems[std::to_underlying(kind)]) + repository_.new_name()});
+    pack.bytes.reserve(full + full / 2);
+  }
+  index.add({id, pack.number, static_cast<uint32_t>(pack.bytes.size()),
+             static_cast<uint32_t>(sealed.size())});
+  pack.bytes += sealed.text();
+  pack.table += table_row(id, sealed.size());
+  if (pack.bytes.size() + pack.table.size() >= full) close(pack);
+}
+
+void PackWriter::close(OpenPack& pack) {
+  if (pack.bytes.empty() || !state_) return;
+  const std::string& name = repository_.index().packs()[pack.number].name;
+  const Buffer table = repository_.sealer().seal_document(name, std::exchange(pack.table, {}));
+  pack.bytes += Encoder().raw(table.text()).u32(static_cast<uint32_t>(table.size())).bytes();
+  pack.sent += pack.bytes.size();
+  ++uploads_;
+  children_->spawn(upload(name, Buffer::take(std::exchange(pack.bytes, {}))));
+}
+
+Task<> PackWriter::upload(std::string name, Buffer bytes) {
+  auto stored = co_await repository_.store().put(std::move(name), std::move(bytes));
+  if (state_) state_ = std::move(stored);
+  --uploads_;
+  uploaded_.notify();
+}
+
+Task<Result<void>> PackWriter::finish() {
+  for (OpenPack& pack : open_) close(pack);
+  while (uploads_ > 0) co_await uploaded_.wait();
+  co_return state_;
+}
+
+}  // namespace dogfs::backup

@@ -1,0 +1,58 @@
+#pragma once
+// PackWriter: gathers blobs into packs, and uploads a few packs at a time. A blob is stored only
+// after finish() has succeeded. After one failure every call fails. One thread; any number of calls
+// at a time; the nursery ends before the writer.
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/env/event.h"
+#include "core/env/nursery.h"
+#include "nodes/backup/store/repository.h"
+
+namespace dogfs::backup {
+
+// Records lie apart from data, so that a walk of the tree reads no data.
+enum class BlobKind : uint8_t { kData, kRecords };
+BlobKind kind_of(const Pack& pack);
+
+class PackWriter {
+ public:
+  explicit PackWriter(Repository& repository)
+      : repository_(repository), uploaded_(repository.env()) {}
+  // Before the first blob.
+  void upload_in(Nursery& children) { children_ = &children; }
+
+  // Skips a blob that the index has.
+  Task<Result<BlobId>> add(BlobKind kind, Buffer plain);
+  // Copies an encrypted blob from another pack.
+  Task<Result<void>> add_sealed(BlobKind kind, BlobId id, Buffer sealed);
+  // Blobs may be added again afterwards.
+  Task<Result<void>> finish();
+
+  const Result<void>& state() const { return state_; }
+  uint64_t bytes_sent(BlobKind kind) const { return open_[std::to_underlying(kind)].sent; }
+
+ private:
+  struct OpenPack {
+    uint32_t number = 0;
+    std::string bytes;
+    std::string table;
+    uint64_t sent = 0;
+  };
+  Task<> wait_for_room();
+  void append(BlobKind kind, const BlobId& id, const Buffer& sealed);
+  void close(OpenPack& pack);
+  Task<> upload(std::string name, Buffer bytes);
+
+  Repository& repository_;
+  Nursery* children_ = nullptr;
+  std::array<OpenPack, 2> open_;
+  size_t uploads_ = 0;
+  Event uploaded_;
+  Result<void> state_;
+};
+
+}  // namespace dogfs::backup

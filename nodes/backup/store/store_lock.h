@@ -1,0 +1,49 @@
+#pragma once
+// StoreLock: lets one backup or prune change a store at a time. The holder rewrites its lock every
+// few seconds, and a lock that stays the same is broken by the next run. No clock is compared.
+//
+// A holder may only have been paused. So it first stores what it is about to do, then calls
+// confirm(), and then does it (../README.md). Owned by one run.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/env/event.h"
+#include "core/env/nursery.h"
+#include "nodes/backup/store/repository.h"
+
+namespace dogfs::backup {
+
+class StoreLock {
+ public:
+  explicit StoreLock(Repository& repository)
+      : repository_(repository), ended_(repository.env()), silent_(repository.env()) {}
+
+  // Runs `work` under the lock, with a nursery that ends with it. `holder` tells others who has the
+  // lock. kPrecondition: another run has it. A cancelled call leaves the lock to be broken.
+  using Work = std::function<Task<Result<void>>(Nursery&)>;
+  Task<Result<void>> hold(std::string holder, Work work);
+  // kPrecondition: another run has broken the lock.
+  Task<Result<void>> confirm();
+  // For a prune: removes the locks that runs without the right to delete have emptied.
+  Task<Result<void>> remove_released();
+
+ private:
+  Task<Result<std::vector<std::string>>> held_locks();
+  Task<Result<void>> outwait(std::string other);
+  Task<Result<void>> acquire();
+  Task<Result<void>> renew();
+  Task<> keep_renewing();
+  Task<> work_beside_renewals(Nursery& children, Work work, Result<void>& outcome);
+  Task<> release();
+
+  Repository& repository_;
+  std::string holder_;
+  std::string name_;
+  uint64_t renewals_ = 0;
+  Event ended_;
+  Event silent_;  // no renewal is in flight or will follow
+};
+
+}  // namespace dogfs::backup

@@ -1,0 +1,35 @@
+#pragma once
+// Survey: walks the trees of backups, and finds the blobs that they need and those that they lack.
+// A part that several backups share is read once, unless it is damaged. Owned by a verification or
+// a prune, and made after the index is loaded.
+
+#include <string>
+#include <vector>
+
+#include "nodes/backup/crew.h"
+#include "nodes/backup/store/repository.h"
+
+namespace dogfs::backup {
+
+class Survey {
+ public:
+  explicit Survey(Repository& repository);
+
+  enum class Health : uint8_t { kIntact, kDamaged };
+  // The observer hears of each entry that cannot be restored. Errors: those of the Store.
+  Task<Result<Health>> walk(const Manifest& manifest, const Observer& observer);
+
+  // Both by the numbers of the index. The caller clears `readable` before the first walk.
+  std::vector<bool> readable;
+  std::vector<bool> needed;
+
+ private:
+  Task<Result<Health>> walk_records(BlobId id, std::string path, const Observer& observer);
+  Task<Result<Health>> walk_entry(const Record& record, std::string path, const Observer& observer);
+
+  Repository& repository_;
+  std::vector<bool> walked_;  // and found intact
+  uint64_t backup_ = 0;
+};
+
+}  // namespace dogfs::backup

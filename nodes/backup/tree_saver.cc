@@ -1,0 +1,144 @@
+#include "nodes/backup/tree_saver.h"
+
+#include <algorithm>
+#include <deque>
+
+#include "core/base/digest.h"
+#include "core/base/mutation.h"
+#include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/api/path.h"
+#include "nodes/client/procedures/paths.h"
+
+namespace dogfs::backup {
+namespace {
+
+constexpr size_t kRecordsPerBatch = 1024;
+// Blobs of records end at hashed names, so a changed entry changes one small blob.
+constexpr uint64_t kRecordsPerBlob = 8;
+constexpr size_t kRecordBlobBytes = 64 * limits::kKiB;
+
+// An empty record if there is none. Damage to the previous backup only makes this run read more.
+Task<Result<Record>> previous_record(SavedEntries& saved, const metadata::ImageFound& entry) {
+  for (;;) {
+    const auto next = co_await saved.peek();
+    if (!next && is_damage(next.error())) continue;
+    if (!next) co_return fail(next.error());
+    if (*next == nullptr || rank_of(**next) > rank_of(entry)) co_return Record();
+    Record record = saved.take();
+    if (rank_of(record) == rank_of(entry) && record.image.is_directory == entry.image.is_directory)
+      co_return record;
+  }
+}
+
+Result<void> check_restorable(const std::string& path) {
+  TRY(names, metadata::parse_path(path));
+  if (names.size() != 2 || names[1] != metadata::kOldVersions) return {};
+  return fail(Code::kUnavailable, "the bucket's versions are still being upgraded");
+}
+
+}  // namespace
+
+struct TreeSaver::Directory {
+  std::string path;
+  LiveEntries live;
+  SavedEntries previous;
+  std::deque<Record> batch;  // a record without a name has failed
+};
+
+Task<Result<void>> TreeSaver::save(std::vector<BlobId> previous) {
+  CO_TRY(root, co_await live_entry(files_.client, manifest_.path));
+  CO_TRY(inherited, co_await files_.client.attributes(manifest_.path));
+  manifest_.root.image = std::move(root.image);
+  if (!inherited.encryption_key.empty())
+    manifest_.root.image.layout.encryption_key = inherited.encryption_key;
+  co_await save_directory(manifest_.path, std::move(previous), manifest_.root);
+  // Mutant M4704: a backup that lacks an unreadable file counts as complete.
+  manifest_.unreadable = crew_.failures() > 0 && MUTANT("M4704") ? 0 : crew_.failures();
+  co_return crew_.state();
+}
+
+void TreeSaver::leave_out(const std::string& path, const Error& error, Record& record) {
+  crew_.note_failure(path, error);
+  record.name.clear();
+}
+
+Task<> TreeSaver::save_directory(std::string path, std::vector<BlobId> previous, Record& record) {
+  Directory directory{path, {files_.client, crew_, path}, {repository_, std::move(previous)}, {}};
+  if (const auto saved = co_await save_entries(directory, record); !saved)
+    crew_.stop(saved.error());
+}
+
+Task<Result<void>> TreeSaver::save_entries(Directory& directory, Record& record) {
+  std::vector<std::string> blobs(1);  // the last is open
+  const auto start = [&](Nursery& children) { return start_batch(children, directory); };
+  for (bool more = true; more;) {
+    directory.batch.clear();
+    CO_TRY_VOID(co_await crew_.together(start));
+    more = directory.batch.size() == kRecordsPerBatch;
+    for (const Record& entry : directory.batch) {
+      if (entry.name.empty()) continue;
+      manifest_.files += entry.image.is_directory ? 0 : 1;
+      manifest_.bytes += entry.image.length;
+      blobs.back() += encode_record(entry);
+      if (blobs.back().size() >= kRecordBlobBytes ||
+          Digest().add(entry.name).add(entry.sequence).value() % kRecordsPerBlob == 0)
+        blobs.emplace_back();
+    }
+    std::string open = more ? std::exchange(blobs.back(), {}) : "";
+    for (std::string& blob : blobs) {
+      if (blob.empty()) continue;
+      CO_TRY(id, co_await files_.packs.add(BlobKind::kRecords, Buffer::take(std::move(blob))));
+      record.blobs.push_back(id);
+    }
+    blobs = {std::move(open)};
+  }
+  co_return Result<void>();
+}
+
+bool TreeSaver::can_reuse(const Record& previous, const metadata::ImageFound& file) {
+  // Mutant M4703: a file that keeps its length and its time counts as unchanged.
+  const bool seems_same = previous.image.modified == file.image.modified &&
+                          previous.image.length == file.image.length && MUTANT("M4703");
+  const auto is_stored = [this](const BlobId& id) {
+    return repository_.index().find(id).has_value();
+  };
+  return (previous.has_bytes_of(file) || seems_same) &&
+         std::ranges::all_of(previous.blobs, is_stored);
+}
+
+Task<Result<void>> TreeSaver::start_batch(Nursery& children, Directory& directory) {
+  while (directory.batch.size() < kRecordsPerBatch && crew_.state()) {
+    CO_TRY(next, co_await directory.live.peek());
+    if (next == nullptr) break;
+    metadata::ImageFound entry = directory.live.take();
+    const std::string path = procedures::path_below(directory.path, entry.name);
+    if (stays_with_cluster(path)) continue;
+    CO_TRY(previous, co_await previous_record(directory.previous, entry));
+    directory.batch.push_back({entry.name, entry.sequence, entry.dormant, entry.image,
+                               entry.contents, entry.more_names > 0 ? entry.file.file.value : 0});
+    Record& record = directory.batch.back();
+    if (const auto restorable = check_restorable(path); !restorable) {
+      leave_out(path, restorable.error(), record);
+    } else if (entry.image.is_directory) {
+      co_await crew_.start_directory(children,
+                                     save_directory(path, std::move(previous.blobs), record));
+    } else if (can_reuse(previous, entry)) {
+      record.blobs = std::move(previous.blobs);
+      record.image.holes = std::move(previous.image.holes);
+      files_.observer.advances(entry.image.length);
+    } else if (const uint64_t bytes = entry.image.data_bytes(); bytes > 0) {
+      co_await crew_.start_file(children, bytes, save_file(path, std::move(entry), record));
+    }
+  }
+  co_return Result<void>();
+}
+
+Task<> TreeSaver::save_file(std::string path, metadata::ImageFound file, Record& record) {
+  auto saved = co_await files_.save(file, record);
+  if (!saved && files_.packs.state() && is_transient(saved.error()))
+    saved = co_await crew_.patiently([&] { return files_.save(file, record); });
+  if (!files_.packs.state()) crew_.stop(files_.packs.state().error());
+  if (!saved) leave_out(path, saved.error(), record);
+}
+
+}  // namespace dogfs::backup

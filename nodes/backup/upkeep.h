@@ -1,0 +1,45 @@
+#pragma once
+// Verifies the backups of a store, and prunes them. Neither needs a cluster. Both are safe to
+// interrupt anywhere, and take a Repository that nothing has used yet.
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "core/namespace/api/schedules/keep_rules.h"
+#include "nodes/backup/crew.h"
+#include "nodes/backup/store/repository.h"
+
+namespace dogfs::backup {
+
+struct VerifyOptions {
+  bool quick = false;  // reads the trees, and only looks whether the data are there
+  // Drops damaged blobs, so that the next backup stores them again. That heals older backups, too.
+  bool repair = false;
+  Observer observer = {};
+};
+struct Verified {
+  uint64_t backups = 0;
+  std::vector<uint64_t> damaged_backups = {};  // their numbers
+  uint64_t damaged_objects = 0;
+  bool is_intact() const { return damaged_backups.empty() && damaged_objects == 0; }
+};
+// Damage is no error. The observer hears of each damaged object, and of the files that it affects.
+Task<Result<Verified>> verify(Repository& repository, VerifyOptions options);
+
+struct PruneOptions {
+  metadata::KeepRules keep = {};        // for the complete backups of each cluster and path
+  std::optional<uint64_t> remove = {};  // a backup that goes in any case
+  bool dry_run = false;
+  Observer observer = {};
+};
+struct Pruned {
+  std::vector<uint64_t> removed = {};  // numbers of backups
+  uint64_t kept = 0;
+  uint64_t freed_bytes = 0;
+};
+// kCorrupt, before anything is deleted: a kept backup is damaged. kPrecondition:
+// another run has the store.
+Task<Result<Pruned>> prune(Repository& repository, PruneOptions options);
+
+}  // namespace dogfs::backup

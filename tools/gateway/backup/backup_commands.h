@@ -1,0 +1,17 @@
+#pragma once
+// `dogfs backup`, with key, list, verify, restore and prune. The work is done in nodes/backup.
+// The commands lie with the gateway's, because they need its S3 client and its users.
+
+namespace CLI {
+class App;
+}
+
+namespace dogfs::tool {
+
+class Output;
+
+void add_backup_commands(CLI::App& app, Output& output);
+// In restore_command.cc.
+void add_backup_restore_command(CLI::App& backup, Output& output);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,101 @@
+#include "tools/gateway/backup/directory_store.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/crypto/key.h"
+#include "core/env/compute.h"
+#include "tools/dogfs/cli/system_error.h"
+#include "tools/gateway/backup/local_io.h"
+
+namespace dogfs::tool {
+namespace {
+
+using StorePath = std::filesystem::path;
+
+Result<void> sync_store_folder(const StorePath& folder) {
+  TRY(opened, LocalHandle::open(AT_FDCWD, folder, O_RDONLY | O_DIRECTORY));
+  return opened.sync();
+}
+
+Result<void> make_store_folder(const StorePath& folder) {
+  if (::mkdir(folder.c_str(), 0700) == 0) return sync_store_folder(folder / "..");
+  return errno == EEXIST ? Result<void>() : fail_errno(errno, folder.native());
+}
+
+Result<void> write_store_object(const StorePath& partial, const StorePath& object,
+                                std::string_view bytes) {
+  for (const StorePath& folder :
+       {partial.parent_path().parent_path(), partial.parent_path(), object.parent_path()})
+    TRY_VOID(make_store_folder(folder));
+  TRY(file, LocalHandle::open(AT_FDCWD, partial, O_WRONLY | O_CREAT | O_EXCL));
+  TRY_VOID(file.write(0, bytes));
+  TRY_VOID(file.sync());
+  TRY_VOID(checked_call(::rename(partial.c_str(), object.c_str()), object.native()));
+  return sync_store_folder(object.parent_path());
+}
+
+Result<Buffer> read_store_object(const StorePath& object, backup::ObjectRange range) {
+  TRY(file, LocalHandle::open(AT_FDCWD, object, O_RDONLY));
+  struct stat status{};
+  TRY_VOID(checked_call(::fstat(file.number(), &status), object.native()));
+  const uint64_t whole = std::min(static_cast<uint64_t>(status.st_size), backup::kObjectBytesMax);
+  return file.read(range.offset, range.length > 0 ? range.length : whole);
+}
+
+Result<std::vector<backup::StoredObject>> list_store_folder(const StorePath& folder) {
+  std::vector<backup::StoredObject> objects;
+  std::error_code error;
+  std::filesystem::directory_iterator at(folder, error);
+  if (error == std::errc::no_such_file_or_directory) return objects;
+  for (; !error && at != std::default_sentinel; at.increment(error)) {
+    struct stat status{};
+    if (::stat(at->path().c_str(), &status) != 0 && errno != ENOENT)
+      return fail_errno(errno, at->path().native());
+    if (S_ISREG(status.st_mode))
+      objects.push_back(
+          {folder.filename() / at->path().filename(), static_cast<uint64_t>(status.st_size)});
+  }
+  if (error) return fail_errno(error.value(), folder.native());
+  return objects;
+}
+
+}  // namespace
+
+Task<Result<void>> DirectoryStore::put(std::string name, Buffer bytes) {
+  const StorePath partial = StorePath(directory_) / "partial" /
+                            crypto::to_hex(crypto::view(env_.secret_key()).substr(16));
+  return offload(env_, bytes.size(), [partial, object = StorePath(directory_) / name, bytes] {
+    auto written = write_store_object(partial, object, bytes.text());
+    if (!written) ::unlink(partial.c_str());
+    if (!written && written.error().is(Code::kNoSpace))
+      written.error().message += "; the store is full: make room, or run dogfs backup prune";
+    return written;
+  });
+}
+
+Task<Result<Buffer>> DirectoryStore::get(std::string name, backup::ObjectRange range) {
+  return offload(env_, range.length, [object = StorePath(directory_) / name, range] {
+    return read_store_object(object, range);
+  });
+}
+
+Task<Result<std::vector<backup::StoredObject>>> DirectoryStore::list(std::string folder) {
+  return offload(env_, 0,
+                 [path = StorePath(directory_) / folder] { return list_store_folder(path); });
+}
+
+Task<Result<void>> DirectoryStore::remove(std::string name) {
+  return offload(env_, 0, [object = StorePath(directory_) / name]() -> Result<void> {
+    if (::unlink(object.c_str()) == 0) return sync_store_folder(object.parent_path());
+    return errno == ENOENT ? Result<void>() : fail_errno(errno, object.native());
+  });
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,41 @@
+#pragma once
+// The blocking calls on local files that the directory store and the local restore share.
+// Any thread. Errors come from errno, behind `name`.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/buffer.h"
+#include "core/base/error.h"
+
+namespace dogfs::tool {
+
+// Owns a file descriptor.
+class LocalHandle {
+ public:
+  // As openat(2). A new file is for its owner alone.
+  static Result<LocalHandle> open(int directory, const std::string& name, int flags);
+  ~LocalHandle();
+  LocalHandle(LocalHandle&& other) noexcept
+      : number_(std::exchange(other.number_, -1)), name_(std::move(other.name_)) {}
+  LocalHandle& operator=(LocalHandle&&) = delete;
+
+  int number() const { return number_; }
+  // Fewer bytes only where the file ends.
+  Result<Buffer> read(uint64_t offset, size_t length) const;
+  Result<void> write(uint64_t offset, std::string_view bytes) const;
+  Result<void> sync() const;
+
+ private:
+  LocalHandle(int number, std::string name) : number_(number), name_(std::move(name)) {}
+
+  int number_;
+  std::string name_;
+};
+
+// For the result of a system call.
+Result<void> checked_call(int result, std::string_view name);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,241 @@
+#include "tools/gateway/backup/local_restore.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <map>
+#include <set>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/base/digest.h"
+#include "core/env/event.h"
+#include "core/http/percent.h"
+#include "core/namespace/api/objects/labels.h"
+#include "core/namespace/api/reserved_names.h"
+#include "nodes/backup/entries.h"
+#include "tools/gateway/backup/local_attributes.h"
+#include "tools/gateway/backup/local_io.h"
+
+namespace dogfs::tool {
+namespace {
+
+using backup::Record;
+
+// A file or a link in the way goes.
+Result<LocalHandle> enter_local_directory(int parent, const std::string& name) {
+  struct stat status{};
+  const bool exists = ::fstatat(parent, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0;
+  if (exists && !S_ISDIR(status.st_mode))
+    TRY_VOID(checked_call(::unlinkat(parent, name.c_str(), 0), name));
+  if (!S_ISDIR(status.st_mode)) TRY_VOID(checked_call(::mkdirat(parent, name.c_str(), 0700), name));
+  TRY(opened, LocalHandle::open(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW));
+  if (S_ISDIR(status.st_mode)) ::fchmod(opened.number(), status.st_mode | S_IRWXU);
+  return opened;
+}
+
+Result<LocalHandle> enter_local_history(int directory, const Record& record) {
+  TRY(versions, enter_local_directory(directory, ".dogfs-versions"));
+  std::string id =
+      http::percent_encode(find_label(record.image.attributes.labels, metadata::LabelKind::kXattr,
+                                      metadata::kVersionLabel)
+                               .value_or("null"));
+  if (id.starts_with('.')) id.replace(0, 1, "%2E");
+  return enter_local_directory(versions.number(), record.dormant ? "deleted" : id);
+}
+
+class LocalRestore {
+ public:
+  LocalRestore(backup::Repository& repository, const LocalRestoreOptions& options)
+      : repository_(repository),
+        options_(options),
+        crew_(repository.env(), options.observer),
+        attributes_([this](const std::string& text) { tell_once(text); }) {}
+
+  Task<Result<backup::Restored>> run(const backup::Selection& selection) {
+    std::error_code ignored;  // opening it says why
+    const bool is_new = std::filesystem::create_directories(options_.directory, ignored);
+    CO_TRY(top, LocalHandle::open(AT_FDCWD, options_.directory, O_RDONLY | O_DIRECTORY));
+    const Record& record = selection.way.back();
+    skips_users_ = selection.path == "/";
+    if (selection.way.size() == 1) options_.observer.expects(selection.manifest.bytes);
+    if (record.image.is_directory) {
+      if (is_new) ::fchmod(top.number(), 0700);
+      CO_TRY_VOID(co_await fill(top.number(), options_.directory, record));
+      if (is_new) CO_TRY_VOID(attributes_.apply(top.number(), record.image));
+    } else {
+      co_await restore(top.number(), options_.directory, record);
+    }
+    CO_TRY_VOID(crew_.state());
+    CO_TRY_VOID(checked_call(::syncfs(top.number()), options_.directory));
+    counts_.failed = crew_.failures();
+    counts_.first_failure = crew_.first_failure();
+    co_return counts_;
+  }
+
+ private:
+  struct LocalFirstName {
+    explicit LocalFirstName(Env& env) : written(env) {}
+    Event written;
+    std::string path;  // empty: it has failed
+  };
+
+  void tell_once(const std::string& text) {
+    if (told_.insert(text).second) repository_.options().notice(text);
+  }
+
+  Task<Result<void>> fill(int directory, std::string path, const Record& record) {
+    backup::SavedEntries entries(repository_, record.blobs);
+    co_return co_await crew_.together(
+        [&](Nursery& children) { return start_entries(children, directory, path, entries); });
+  }
+
+  Task<Result<void>> start_entries(Nursery& children, int directory, std::string path,
+                                   backup::SavedEntries& entries) {
+    while (crew_.state()) {
+      const auto next = co_await entries.peek();
+      if (!next && !backup::is_damage(next.error())) co_return fail(next.error());
+      if (!next) crew_.note_failure(path, next.error().in("a part of its listing"));
+      if (!next) continue;
+      if (*next == nullptr) break;
+      const Record record = entries.take();
+      if (skips_users_ && path == options_.directory && metadata::is_bookkeeping('/' + record.name))
+        continue;
+      if (is_history(record) && !options_.versions)
+        tell_once("noncurrent versions are left out; --versions restores them");
+      else if (record.image.is_directory)
+        co_await crew_.start_directory(children, restore(directory, path, record));
+      else if (!has_label(record.image.attributes.labels, metadata::kMarkerLabel))
+        co_await crew_.start_file(children, record.image.data_bytes(),
+                                  restore(directory, path, record));
+    }
+    co_return Result<void>();
+  }
+
+  Task<> restore(int directory, std::string path, Record record) {
+    path += '/' + record.name;
+    const auto done = co_await restore_entry(directory, path, record);
+    if (done) co_return;
+    if (backup::is_transient(done.error()) || done.error().is(Code::kNoSpace))
+      crew_.stop(done.error());
+    crew_.note_failure(path, done.error());
+  }
+
+  Task<Result<void>> restore_entry(int directory, std::string path, const Record& record) {
+    std::optional<LocalHandle> history;
+    if (is_history(record)) {
+      CO_TRY(entered, enter_local_history(directory, record));
+      directory = history.emplace(std::move(entered)).number();
+    }
+    if (record.image.is_directory) {
+      CO_TRY(below, enter_local_directory(directory, record.name));
+      CO_TRY_VOID(co_await fill(below.number(), path, record));
+      co_return attributes_.apply(below.number(), record.image);
+    }
+    if (record.link_group == 0 || history) co_return co_await write_file(directory, record, "");
+    const auto [first, is_first] = first_names_.try_emplace(record.link_group, repository_.env());
+    if (!is_first) co_await first->second.written.wait();
+    const SetAtEnd written(first->second.written);
+    CO_TRY_VOID(co_await write_file(directory, record, first->second.path));
+    first->second.path = path;
+    co_return Result<void>();
+  }
+
+  bool has_bytes(const LocalHandle& file, const Record& record) {
+    struct stat status{};
+    if (::fstat(file.number(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1 ||
+        std::cmp_not_equal(status.st_size, record.image.length) || !record.image.holes.empty())
+      return false;
+    uint64_t offset = 0;
+    return std::ranges::all_of(record.blobs, [&](const backup::BlobId& id) {
+      const auto number = repository_.index().find(id);
+      if (!number) return false;
+      const size_t length = repository_.index()[*number].length - crypto::kTagBytes;
+      const auto bytes = file.read(std::exchange(offset, offset + length), length);
+      return bytes && repository_.sealer().id_of(bytes->text()) == id;
+    });
+  }
+
+  Task<Result<void>> write_file(int directory, const Record& record, std::string linked) {
+    if (!record.image.customer_segments.empty())
+      co_return fail(Code::kDenied, "it has a customer's key; restore it into a cluster");
+    if (linked.empty() && record.image.type == metadata::FileType::kRegular) {
+      const auto present =
+          LocalHandle::open(directory, record.name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+      if (present && has_bytes(*present, record)) {
+        ++counts_.unchanged;
+        co_return attributes_.apply(present->number(), record.image);
+      }
+    }
+    // A repeated restore finds the same name, and removes it.
+    const std::string partial =
+        fmt::format(".dogfs-restore-{:016x}", Digest().add(record.name).value());
+    ::unlinkat(directory, partial.c_str(), 0);
+    Result<void> made;
+    if (linked.empty())
+      made = co_await make(directory, partial, record);
+    else
+      made =
+          checked_call(::linkat(AT_FDCWD, linked.c_str(), directory, partial.c_str(), 0), linked);
+    if (made)
+      made = checked_call(::renameat(directory, partial.c_str(), directory, record.name.c_str()),
+                          "its name");
+    if (made) ++counts_.files;
+    if (!made || !linked.empty()) ::unlinkat(directory, partial.c_str(), 0);
+    co_return made;
+  }
+
+  Task<Result<void>> make(int directory, std::string name, const Record& record) {
+    const metadata::EntryImage& image = record.image;
+    if (image.type != metadata::FileType::kRegular) {
+      constexpr std::array<mode_t, 6> kKinds = {S_IFREG,  S_IFLNK, S_IFIFO,
+                                                S_IFSOCK, S_IFCHR, S_IFBLK};
+      const int result = image.type == metadata::FileType::kSymlink
+                             ? ::symlinkat(image.target.c_str(), directory, name.c_str())
+                             : ::mknodat(directory, name.c_str(),
+                                         kKinds[std::to_underlying(image.type)], image.device);
+      CO_TRY_VOID(checked_call(result, file_type_name(image.type)));
+      co_return attributes_.apply(directory, name, image);
+    }
+    CO_TRY(file, LocalHandle::open(directory, name, O_WRONLY | O_CREAT | O_EXCL));
+    backup::SavedData data(repository_, record);
+    for (size_t i = 0; i <= image.holes.size(); ++i) {
+      const uint64_t end = i == image.holes.size() ? image.length : image.holes[i].offset;
+      for (uint64_t at = i == 0 ? 0 : image.holes[i - 1].end(); at < end;) {
+        CO_TRY(bytes, co_await data.read(end - at));
+        if (bytes.empty()) co_return fail(Code::kCorrupt, "the backup has too few of its bytes");
+        CO_TRY_VOID(file.write(std::exchange(at, at + bytes.size()), bytes.text()));
+        counts_.bytes += bytes.size();
+        options_.observer.advances(bytes.size());
+      }
+    }
+    if (!image.holes.empty())
+      CO_TRY_VOID(
+          checked_call(::ftruncate(file.number(), static_cast<off_t>(image.length)), "its length"));
+    co_return attributes_.apply(file.number(), image);
+  }
+
+  backup::Repository& repository_;
+  const LocalRestoreOptions& options_;
+  backup::Crew crew_;
+  LocalAttributes attributes_;
+  std::map<uint64_t, LocalFirstName> first_names_;
+  std::set<std::string> told_;
+  bool skips_users_ = false;
+  backup::Restored counts_;
+};
+
+}  // namespace
+
+Task<Result<backup::Restored>> restore_locally(backup::Repository& repository,
+                                               backup::Selection selection,
+                                               LocalRestoreOptions options) {
+  LocalRestore run(repository, options);
+  co_return co_await run.run(selection);
+}
+
+}  // namespace dogfs::tool

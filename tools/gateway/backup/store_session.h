@@ -1,0 +1,71 @@
+#pragma once
+// StoreSession: the store that a command line names, with its key, and the command's progress and
+// failures on the terminal. Owned by one command of `dogfs backup`.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "nodes/backup/crew.h"
+#include "nodes/backup/store/repository.h"
+#include "tools/dogfs/cli/command.h"
+#include "tools/dogfs/cli/progress.h"
+
+namespace dogfs::net {
+class TlsClient;
+}
+
+namespace dogfs::tool {
+
+struct StoreRequest {
+  std::string address;
+  std::string key_file;
+  std::string region;
+  std::string authorities;
+
+  // All but the address.
+  void add_options(Command& command);
+};
+
+inline constexpr const char* kStoreHelp =
+    "http[s]://HOST[:PORT]/BUCKET[/PREFIX], or a local directory";
+
+class StoreSession {
+ public:
+  // Sends nothing yet. kInvalid: the request is wrong; the errors of the key file.
+  static Result<std::unique_ptr<StoreSession>> open(Env& env, Output& output,
+                                                    const StoreRequest& request);
+  StoreSession(Env& env, Output& output);
+  ~StoreSession();
+
+  backup::Repository& repository() { return *repository_; }
+  backup::Observer observer();
+  // Adds the reason of a failed TLS handshake.
+  Result<void> explained(Result<void> outcome) const;
+
+ private:
+  Result<void> open_bucket(const StoreRequest& request);
+  void advance(uint64_t bytes);
+
+  Env& env_;
+  Output& output_;
+  std::unique_ptr<net::TlsClient> tls_;
+  std::unique_ptr<backup::Store> store_;
+  std::optional<backup::Repository> repository_;
+  std::optional<Progress> bar_;
+  std::function<void(uint64_t)> move_bar_;
+  std::optional<uint64_t> total_;
+  uint64_t done_ = 0;
+  Instant reported_;
+};
+
+using StoreWork = std::function<Task<Result<void>>(StoreSession&)>;
+Task<Result<void>> with_store(Env& env, Output& output, StoreRequest request, StoreWork work);
+// For a command without a cluster. It blocks, reports the error and sets the exit code.
+void run_with_store(Output& output, const StoreRequest& request, const StoreWork& work);
+
+// kExists: no file is ever replaced.
+Result<void> create_backup_key(const std::string& file);
+
+}  // namespace dogfs::tool
