@@ -67,6 +67,10 @@ void describe_cluster(const GroupView& group, const ClusterStatus& status, Metri
   metrics.add("dogfs_blocks", "Blocks in use.", status.counters.blocks);
   metrics.add("dogfs_stand_in_blocks", "Blocks of stand-in replicas that wait for conversion.",
               status.counters.stand_in_blocks);
+  metrics.add("dogfs_conversions", "Trees that are being converted to their storage policies.",
+              status.counters.conversions);
+  metrics.add("dogfs_converting_bytes", "Bytes of blocks that wait for another storage policy.",
+              status.counters.converting_bytes);
   metrics.add("dogfs_file_bytes", "The length of all files.", status.file_bytes);
   metrics.add("dogfs_garbage_bytes", "Shards that wait to be deleted.",
               status.counters.garbage_bytes);

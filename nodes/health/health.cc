@@ -330,6 +330,15 @@ void judge_stand_ins(const ClusterStatus& status, Findings& out) {
                      : "no action is needed while the disks have room for the conversion"});
 }
 
+void judge_conversions(const metadata::Counters& left, Findings& out) {
+  if (left.conversions == 0 && left.converting_blocks == 0) return;
+  out.push_back(
+      {"CONVERTING", false,
+       fmt::format("stored files are being converted to another storage policy; left: {} in {}",
+                   size_in_words(left.converting_bytes), blocks(left.converting_blocks)),
+       "do not rely on the new storage policy yet; see: dogfs admin conversions"});
+}
+
 // Of new blocks by the servers that would take them, and of stored blocks by where they lie.
 void judge_zones(const GroupView& group, const ClusterStatus& status, Findings& out) {
   const placement::FailureDomains domains(status.map);
@@ -430,6 +439,7 @@ Findings findings(const GroupView& group, const ClusterStatus& status) {
   judge_zones(group, status, out);
   judge_puts(status, out);
   judge_stand_ins(status, out);
+  judge_conversions(status.counters, out);
   for (Finding& finding : schedule_findings(status)) out.push_back(std::move(finding));
   Findings errors_first;
   for (const bool error : {true, false})

@@ -4,6 +4,7 @@
 
 #include "core/env/nursery.h"
 #include "core/namespace/rules/cluster/cluster.h"
+#include "core/namespace/store/tables.h"
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/proto/metadata.pb.h"
@@ -23,6 +24,18 @@ metadata::Response MetadataModel::apply(metadata::Operation operation) {
   metadata::Command command;
   command.operation = std::move(operation);
   return machine.apply(LogIndex(++index), command);
+}
+
+std::vector<MetadataModel::SparseBlock> MetadataModel::sparse_blocks() const {
+  std::vector<SparseBlock> out;
+  const metadata::Tables& tables = machine.tables();
+  for (const auto& [key, since] : tables.rewrites().queue(metadata::RewriteReason::kSparse)) {
+    if (key.live_percent >= limits::kPackLivePercentMin) break;
+    out.push_back({BlockId(key.id), {}});
+    const auto row = tables.block(BlockId(key.id));
+    for (const auto& shard : row->shards) out.back().nodes.push_back(shard.node);
+  }
+  return out;
 }
 
 LocalMetadata::LocalMetadata(Env& env, MetadataModel& model, Address address)
@@ -67,7 +80,8 @@ void LocalMetadata::watch() {
   while (model_.machine.removal_pending()) model_.apply(metadata::RemoveStep{100});
   metadata::OrderDeletion due;
   for (const auto& block : model_.machine.garbage({}, 100))
-    if (!block.ordered) due.blocks.push_back(block.block);
+    if (!block.ordered && (block.waste != metadata::Waste::kReserved || !model_.compacts))
+      due.blocks.push_back(block.block);
   for (const auto& former : model_.machine.formers({}, 100))
     if (!former.ordered) due.former.push_back(former.name);
   if (due != metadata::OrderDeletion()) model_.apply(due);
@@ -87,7 +101,8 @@ Task<Result<rpc::Reply>> LocalMetadata::execute(rpc::Call call) {
   if (model_.tells_time) command.wall = env_.wall_now();
   model_.on_call();
   const auto response = model_.machine.apply(LogIndex(++model_.index), command);
-  if (response && std::holds_alternative<metadata::MovePacked>(command.operation)) ++model_.moves;
+  if (response && std::holds_alternative<metadata::MoveBytes>(command.operation))
+    model_.moves += static_cast<int>(std::get<metadata::StepTaken>(*response).entries);
   const auto reply = answer(proto::encode_response(response));
   if (model_.replies_to_lose > 0) {
     --model_.replies_to_lose;
@@ -173,8 +188,12 @@ Task<Result<rpc::Reply>> LocalMetadata::heartbeat(rpc::Call call) {
   if (model_.on_heartbeat) model_.on_heartbeat(request, reply);
   if (model_.hands_out_appends) hand_out_appends(id, reply);
   if (model_.compacts)
-    for (const auto& block : model_.machine.sparse_blocks({}, 100))
-      if (first_live(block.nodes) == id) reply.add_sparse_blocks(block.block.value);
+    for (const auto& block : model_.sparse_blocks())
+      if (first_live(block.nodes) == id)
+        reply.add_rewrite_tasks(proto::encode_rewrite_task(
+            {.id = block.block.value,
+             .target = {0, model_.machine.settings().policy, limits::kMiB, true},
+             .emptied = {block.block}}));
   const auto& map = model_.machine.cluster_map();
   if (map.version() != MapVersion(request.map_version()))
     proto::encode(map.changes_since(MapVersion(request.map_version())), *reply.mutable_map());

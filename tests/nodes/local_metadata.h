@@ -25,6 +25,11 @@ struct MetadataModel {
                 uint32_t cell_bytes, uint32_t inline_bytes = 0,
                 uint32_t version = metadata::kLatestClusterVersion);
   metadata::Response apply(metadata::Operation operation);
+  struct SparseBlock {
+    BlockId block;
+    std::vector<NodeId> nodes;
+  };
+  std::vector<SparseBlock> sparse_blocks() const;
 
   metadata::StateMachine machine;
   uint64_t index = 0;

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <tuple>
 #include <vector>
 
 #include "core/base/limits.h"
@@ -518,7 +519,12 @@ Result<> check_append_sets(const Contents& all, const Tables& tables) {
 
 Result<> check_sparse(const Contents& all, const Tables& tables) {
   std::map<BlockId, uint64_t> live;
-  for (const auto& [place, bytes] : all.packed) live[place.first] += bytes;
+  std::set<std::tuple<BlockId, uint32_t, uint64_t>> copies;
+  for (const auto& [place, bytes] : all.packed) {
+    const uint32_t ranges = tables.referrer(place.first, place.second)->ranges;
+    if (ranges == 0 || copies.emplace(place.first, ranges, bytes).second)
+      live[place.first] += bytes;
+  }
   const RewriteIndex& index = tables.rewrites();
   size_t sparse = 0;
   uint64_t dead = 0;

@@ -51,8 +51,14 @@ void RewriteIndex::account(const key::Parsed& key, std::string_view value, int s
     return account_file({InodeId(key.id), key::file_of(key.tail)}, value, sign, now);
   const BlockId block(key.id);
   if (key.tag == Tag::kBlock) return account_block(block, value, sign, now);
-  const uint64_t bytes = key.tag == Tag::kReferrer ? must_decode<ReferrerRow>(value).bytes : 0;
+  if (key.tag != Tag::kReferrer) return;
+  const auto [home, bytes, ranges] = must_decode<ReferrerRow>(value);
   if (bytes == 0) return;
+  if (ranges != 0) {
+    const auto copies = copies_.try_emplace({block, ranges, bytes}).first;
+    if (sign > 0 ? copies->second++ > 0 : --copies->second > 0) return;
+    if (sign < 0) copies_.erase(copies);
+  }
   Counted& counted = counted_[block];
   count(block, counted, -1, now);
   metadata::count(counted.live, sign, bytes);

@@ -8,6 +8,7 @@
 #include <set>
 #include <span>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "core/namespace/store/btree.h"
@@ -45,7 +46,7 @@ class RewriteIndex {
   // The directories whose trees are being converted.
   const std::set<InodeId>& conversions() const { return conversions_; }
 
-  // Of a block with BlockRow::pack. Each file counts, so copies may have more than all its bytes.
+  // Of a block with BlockRow::pack. Ranges that only overlap count for each of their files.
   uint64_t live_bytes(BlockId block) const;
   // Of sealed blocks that files have a part of: the rest, and the rest with its parity or replicas.
   uint64_t dead_bytes() const { return dead_bytes_; }
@@ -77,6 +78,7 @@ class RewriteIndex {
 
   std::array<Queue, kRewriteReasons> queues_;
   std::map<BlockId, Counted> counted_;
+  std::map<std::tuple<BlockId, uint32_t, uint64_t>, uint64_t> copies_;  // by ranges and bytes
   std::set<InodeId> conversions_;
   uint64_t dead_bytes_ = 0;
   uint64_t dead_raw_bytes_ = 0;

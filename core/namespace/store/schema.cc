@@ -470,6 +470,7 @@ std::string encode(const ReferrerRow& referrer) {
   if (referrer.bytes == 0) return std::move(out).take();
   out.u8(kPackedBytes);
   put_number(out, referrer.bytes);
+  if (referrer.ranges != 0) out.u32(referrer.ranges);
   return std::move(out).take();
 }
 
@@ -482,6 +483,10 @@ Result<ReferrerRow> decode(std::string_view bytes) {
     if (in.plain().u8() != kPackedBytes) in.refuse();
     row.bytes = in.number();
     if (row.bytes == 0) in.refuse();
+  }
+  if (in.good() && !in.plain().at_end()) {
+    row.ranges = in.plain().u32();
+    if (row.ranges == 0) in.refuse();
   }
   return in.finish(row, "referrer");
 }

@@ -321,6 +321,8 @@ struct BlockRow {
 struct ReferrerRow {
   InodeId home;
   uint64_t bytes = 0;  // that it has in a block of a pack; 0 of other blocks
+  // Not 0: a fingerprint of its ranges, which a copy may have too. Equal ranges count once.
+  uint32_t ranges = 0;
   bool operator==(const ReferrerRow&) const = default;
 };
 

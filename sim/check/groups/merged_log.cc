@@ -9,6 +9,7 @@
 #include "core/namespace/partition/join.h"
 #include "core/namespace/store/tables.h"
 #include "sim/check/groups/credit_watch.h"
+#include "sim/check/storage/recoding_margin.h"
 
 namespace dogfs::sim {
 namespace {
@@ -131,6 +132,7 @@ void MergedLog::take_command(GroupId group, CommittedCommand committed) {
     ++referrals_;
     return;
   }
+  check_recoding_margin(committed, shadow(group).state().tables(), violations_);
   spread_.follow(committed, shadow(group).state().tables());
   decided_ += committed.command.transaction.empty() ? 0 : 1;
   committed.command.transaction = {};  // large, and no oracle reads it

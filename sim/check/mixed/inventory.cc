@@ -64,7 +64,7 @@ void add_storage(const OwnedRows& rows, const metadata::FileRow& row, Item& item
   for (const metadata::Extent& extent : row.extents) {
     const auto block = rows.read<metadata::BlockRow>(metadata::key::block(extent.block));
     item.losses = std::min(item.losses, block ? block->policy.parity_shards() : 0);
-    if (block && block->append)
+    if (block && block->has_log())
       item.losses = std::min(item.losses, block->append->target.parity_shards());
   }
   if (row.pieces.empty() && row.segments.empty()) item.plain_bytes += row.stored_length();

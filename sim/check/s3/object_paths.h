@@ -22,6 +22,7 @@ inline bool is_object_path(std::string_view path) {
   path.remove_prefix(1);
   if (path.starts_with(kShapedStem) || path.starts_with(kMountedStem)) return true;
   if (path.starts_with("mixed-") || path.starts_with(".mixed-")) return true;  // ../mixed
+  if (path.starts_with("converted-")) return true;
   if (path.starts_with("aged-")) return true;  // sim/run/workloads/aging
   return path.starts_with(kBucketStem) || path.starts_with(".users") || path.starts_with(".trash");
 }

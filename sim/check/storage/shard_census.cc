@@ -206,8 +206,7 @@ void ShardCensus::check_verdicts(const metadata::JudgeShards& judge) {
   for (const metadata::ShardVerdict& verdict : judge.shards) {
     const auto row = state_.tables().block(verdict.block);
     // Append logs have an oracle of their own.
-    if (verdict.sound || !row || (row->append && verdict.generation == metadata::kLogGeneration))
-      continue;
+    if (verdict.sound || !row || (row->append && row->append->is_log(verdict.generation))) continue;
     const chunk::ShardName name{verdict.block, verdict.index, verdict.generation};
     ++counts_.verdicts;
     if (disk->gave_trouble(path_of(name))) continue;
@@ -218,9 +217,9 @@ void ShardCensus::check_verdicts(const metadata::JudgeShards& judge) {
   }
 }
 
-void ShardCensus::check_moved(BlockId id, uint64_t end) {
+void ShardCensus::check_moved(BlockId id) {
   const auto block = state_.tables().block(id);
-  if (block && !block->is_garbage() && block->has_log()) check_packed(id, *block, end);
+  if (block && block->state == BlockState::kSealed) check_block(id, *block);
 }
 
 std::optional<Result<DurableLog>> ShardCensus::look_at_log(const chunk::ShardName& name,

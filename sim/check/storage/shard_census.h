@@ -62,8 +62,8 @@ class ShardCensus {
   // The blocks of one file, at the moment that its writer is told it is done: as check_blocks(),
   // and at least min_shards of each must have become durable (P2).
   void check_acknowledged(metadata::FileHandle file);
-  // The logs of a block that bytes of a file were moved to, which end there: as of a packed put.
-  void check_moved(BlockId block, uint64_t end);
+  // Files were just given bytes of this block, so its shards must be durable.
+  void check_moved(BlockId id);
   // An append block, at the moment that its length is fixed: its holders have its bytes and the
   // epoch of its seal durably (kDurability, kPersistence) and alike (kInvariants).
   void check_sealed(BlockId id);

@@ -83,9 +83,9 @@ uint64_t former_bytes(const BlockRow& block) {
   if (!block.append) return 0;
   uint64_t bytes = 0;
   for (const auto& former : block.append->former) {
-    const bool log = former.generation == metadata::kLogGeneration;
-    bytes +=
-        bytes_on_servers(former.shards, block.length, log ? 1 : block.append->target.data_shards());
+    const bool log = block.append->is_log(former.generation);
+    bytes += bytes_on_servers(former.shards, block.length,
+                              log ? 1 : block.append->policy_of(former.generation).data_shards());
   }
   return bytes;
 }
@@ -101,12 +101,9 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
   SpaceRecount recount;
   recount.file_bytes = bytes_below_root(rows);
   std::map<BlockId, uint64_t> in_use;  // bytes that files have
-  std::set<BlockId> in_pieces;
   for (const auto& [name, file] : rows.files)
     for (const auto& extent : file.extents) {
       in_use[extent.block] += extent.length;
-      // Outside packs, only a write in place makes an extent begin within its block.
-      if (!file.pieces.empty() || extent.block_offset > 0) in_pieces.insert(extent.block);
     }
   for (const auto& [id, block] : rows.blocks) {
     const uint64_t bytes = bytes_on_servers(block.shards, block.length, block.policy.data_shards());
@@ -119,9 +116,8 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     recount.placed_bytes += bytes;
     const bool sealed = block.state == metadata::BlockState::kSealed;
     if (sealed) recount.block_bytes += block.length;
-    // Bytes that a write in place has replaced must come back, too.
-    if (sealed && !block.append && (block.pack || in_pieces.contains(id)))
-      recount.packs[id] = {block.length, used->second};
+    // Bytes that were overwritten or cut off must come back, too.
+    if (sealed && !block.append) recount.packs[id] = {block.length, used->second};
     if (!block.pack) continue;
     recount.pack_bytes += block.length;
     recount.packed_bytes += used->second;

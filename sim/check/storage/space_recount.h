@@ -18,7 +18,7 @@ struct SpaceRecount {
   uint64_t block_bytes = 0;    // of sealed blocks that files refer to, each once
   uint64_t pack_bytes = 0;     // likewise of packs
   uint64_t packed_bytes = 0;   // that files have in blocks of packs
-  // Blocks that can be compacted: of packs, and of files that were written in place.
+  // Blocks that can be compacted.
   struct Pack {
     uint64_t length = 0;
     uint64_t live = 0;  // bytes that files have

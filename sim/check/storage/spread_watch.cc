@@ -61,6 +61,8 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
   const auto* begin = std::get_if<metadata::BeginConversion>(&operation);
   if (const auto* reply = answer_as<metadata::ConversionBegun>(committed); reply && begin)
     take(reply->next, {.bytes = reply->next.length, .avoid = begin->avoid}, tables.map());
+  if (const auto* reply = answer_as<metadata::ConversionBegun>(committed); reply && !begin)
+    take(reply->next, {.bytes = reply->next.length}, tables.map());
   if (const auto* late = std::get_if<metadata::PlaceLateShards>(&operation); late && late->needed) {
     // The spares are chosen now, and judged at the commit, when more servers may be live.
     std::vector<NodeId>& unreachable = unreachable_[late->block];

@@ -121,12 +121,13 @@ void CensusTaker::follow() {
       count_lost_logs(*judge);
       ShardCensus(shadow_.state(), disks_, counts_seals_, violations_).check_verdicts(*judge);
     }
-    const auto* move = std::get_if<metadata::MovePacked>(&committed.command.operation);
-    if (move == nullptr || !committed.response) continue;
-    ++moves_;
-    compacted_.insert(move->from);
-    ShardCensus(shadow_.state(), disks_, counts_seals_, violations_)
-        .check_moved(move->block, move->block_offset + move->length);
+    const auto* move = std::get_if<metadata::MoveBytes>(&committed.command.operation);
+    const auto* moved = answer_as<metadata::StepTaken>(committed);
+    if (move == nullptr || moved == nullptr || moved->entries == 0) continue;
+    moves_ += moved->entries;
+    for (const metadata::MovedRange& range : move->ranges)
+      if (range.from) compacted_.insert(range.from);
+    ShardCensus(shadow_.state(), disks_, counts_seals_, violations_).check_moved(move->block);
   }
 }
 
@@ -134,7 +135,7 @@ void CensusTaker::follow() {
 void CensusTaker::count_lost_logs(const metadata::JudgeShards& judge) {
   for (const metadata::ShardVerdict& verdict : judge.shards) {
     const auto row = shadow_.state().tables().block(verdict.block);
-    logs_lost_ += row && row->append && verdict.generation == metadata::kLogGeneration;
+    logs_lost_ += row && row->append && row->append->is_log(verdict.generation);
   }
 }
 

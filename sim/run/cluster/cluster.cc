@@ -106,6 +106,7 @@ void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   options.deletion.grace = shape_.deletion_grace;
   options.deletion.step_entries = shape_.removal_step;
   options.rewrites.sparse_for = shape_.compact_after;
+  if (shape_.cold_after > 0s) options.rewrites = {shape_.compact_after, shape_.cold_after, 2048};
   options.repair.rebuild_after = shape_.rebuild_after;
   options.repair.survey_every = 5s;
   options.report_every = 20s;

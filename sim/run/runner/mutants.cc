@@ -320,7 +320,7 @@ std::vector<Mutant> storage_mutants() {
        {Oracle::kInvariants, Oracle::kCrash, Oracle::kDurability},
        "copy_steps"},
       {"M104",
-       "bytes of a pack are moved for a file that has others of that block",
+       "moved bytes are looked for at the start of their new block",
        {Oracle::kDurability, Oracle::kLinearizability, Oracle::kWrongBytes, Oracle::kInvariants},
        "pack_moves"},
       {"M105",

@@ -114,6 +114,7 @@ struct ClusterShape {
   Duration append_idle = 30s;                   // without a record an append block is sealed
   uint64_t compaction_bytes_per_second = 8 << 20;
   Duration compact_after = 600s;  // that files have had little of a block of a pack
+  Duration cold_after{};          // not 0: then even a few inline files leave the memory
   Security security = Security::kOff;
   Duration capability_period = 5s;
   bool users =
@@ -384,6 +385,7 @@ struct Scenario {
   Duration drain_every{};    // likewise, has a chunk server emptied, or thinks better of it
   Duration status_every{};   // likewise, asks the status or ok-to-stop, and is judged
   Duration inline_every{};   // likewise, changes the inline size
+  Duration convert_every{};  // likewise, converts a tree to another storage policy
   Duration restore_every{};  // likewise, restores a tree snapshot
   Drill drill = Drill::kNone;
   std::vector<std::string> catches;  // the planted bugs that it is meant to find

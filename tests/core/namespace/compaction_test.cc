@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "tests/core/namespace/packs_fixture.h"
+#include "tests/core/namespace/rewriting/sparse_blocks.h"
 
 #include "tests/doctest.h"
 
@@ -12,11 +13,7 @@ namespace {
 struct Compacting : Packs {
   explicit Compacting(uint32_t version = kLatestClusterVersion) : Packs(version) {}
 
-  std::vector<BlockId> sparse() const {
-    std::vector<BlockId> out;
-    for (const auto& block : machine.sparse_blocks({}, 10)) out.push_back(block.block);
-    return out;
-  }
+  std::vector<BlockId> sparse() const { return sparse_blocks(machine); }
   // A file, and all that is done for it in the background.
   Response drop(const std::string& path) {
     auto removed = remove(path);
@@ -53,7 +50,7 @@ struct Compacting : Packs {
 
 }  // namespace
 
-TEST_CASE("a block of a pack is sparse when it is settled and files have less than half of it") {
+TEST_CASE("a block of a pack is sparse when it is settled and files have little of it") {
   Compacting fs;
   const auto block = fs.begun();
   const BlockId id = block.block.block;
@@ -70,32 +67,31 @@ TEST_CASE("a block of a pack is sparse when it is settled and files have less th
   fs.forget_formers();
   fs.check_sound();
   CHECK((fs.sparse() == std::vector{id}));
-  CHECK_EQ(fs.machine.sparse_blocks({}, 10)[0].nodes.size(), 6u);
 
-  // A second file that refers to the same bytes needs them as much.
+  // A second file that refers to the same bytes hides no dead bytes.
   REQUIRE_EQ(outcome(fs.ask(Copy{.from = "/a", .to = "/copy", .version = {}})), "ok");
   fs.check_sound();
-  CHECK(fs.sparse().empty());
+  CHECK_EQ(fs.machine.tables().rewrites().dead_bytes(), 501u);
   REQUIRE_EQ(outcome(fs.ask(Truncate{.path = "/copy", .length = 0})), "ok");
   fs.check_sound();
   CHECK_EQ(fs.sparse().size(), 1u);
   auto copy = copy_through_snapshot(fs.machine, 100);
   REQUIRE(copy.has_value());
   CHECK(check_invariants(*copy).has_value());
-  CHECK_EQ(copy->sparse_blocks({}, 10).size(), 1u);
+  CHECK_EQ(sparse_blocks(*copy).size(), 1u);
   REQUIRE_EQ(outcome(fs.drop("/a")), "ok");
   fs.check_sound();
   CHECK(fs.sparse().empty());  // garbage
   CHECK_EQ(fs.garbage(), 1u);
 }
 
-TEST_CASE("exactly half of a block is enough to leave it alone") {
+TEST_CASE("three quarters of a block are enough to leave it alone") {
   Compacting fs;
   const auto block = fs.begun();
-  REQUIRE_EQ(fs.pack("/a", block, 0, 500), "ok");
+  REQUIRE_EQ(fs.pack("/a", block, 0, 750), "ok");
   fs.settle(block, 1000);
   CHECK(fs.sparse().empty());
-  REQUIRE_EQ(outcome(fs.ask(Truncate{.path = "/a", .length = 499})), "ok");
+  REQUIRE_EQ(outcome(fs.ask(Truncate{.path = "/a", .length = 749})), "ok");
   CHECK_EQ(fs.sparse().size(), 1u);
 }
 

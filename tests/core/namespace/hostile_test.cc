@@ -8,6 +8,7 @@
 #include "core/base/random.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
+#include "tests/core/namespace/rewriting/sparse_blocks.h"
 
 #include "tests/doctest.h"
 
@@ -150,9 +151,9 @@ class Hostility {
                    .pack = to.pack,
                    .block = to.block,
                    .block_offset = random_.below(2)};
-    const auto sparse = fs_.machine.sparse_blocks(BlockId(0), 8);
+    const auto sparse = sparse_blocks(fs_.machine);
     if (sparse.empty() || random_.chance(1, 8)) return out;
-    out.from = sparse[random_.below(sparse.size())].block;
+    out.from = sparse[random_.below(sparse.size())];
     const auto known = fs_.machine.referrers(out.from, InodeId(0));
     if (!known || known->files.empty() || random_.chance(1, 8)) return out;
     const PackedFile& file = known->files[random_.below(known->files.size())];

@@ -13,6 +13,7 @@
 #include "core/namespace/api/pack_path.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
+#include "tests/core/namespace/rewriting/sparse_blocks.h"
 
 #include "tests/doctest.h"
 
@@ -573,14 +574,14 @@ class Run {
   // Moves some of what files have in a block that should be compacted; nobody sees anything of it.
   void compact() {
     if (!pack_) open_pack();
-    const auto sparse = first_.sparse_blocks(BlockId(0), 1);
+    const auto sparse = sparse_blocks(first_);
     if (!pack_ || sparse.empty()) return;
-    const auto known = first_.referrers(sparse[0].block, InodeId(0));
+    const auto known = first_.referrers(sparse[0], InodeId(0));
     RC_ASSERT(known.has_value());
     for (const PackedFile& file : known->files) {
       for (const PackedRange& range : file.ranges) {
         const MovePacked move{.file = file.file,
-                              .from = sparse[0].block,
+                              .from = sparse[0],
                               .from_offset = range.offset,
                               .length = range.length,
                               .pack = pack_->file,

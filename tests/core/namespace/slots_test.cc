@@ -188,10 +188,23 @@ Names with_mounts() {
   return fs.slots.seen();
 }
 
+Names with_rewriter() {
+  Packs fs;
+  require(fs.make_directory("/d"));
+  require(fs.put("/d/f", {10}));
+  const PlacedBlock to = std::get<ConversionBegun>(*fs.lead(ReserveBlock{0, {}, 10})).next;
+  const MovedRange range{fs.file_of("/d/f"), fs.block_of("/d/f").block, 0, 10};
+  require(fs.lead(MoveBytes{to.block, Packs::committed(to, 6).shards, {range}}));
+  require(fs.ask(SetLayout{"/d", {.policy = *placement::Policy::parse("rs-2-1")}}));
+  require(fs.lead(ConvertFiles{{{range.file.home, "f"}}}));
+  return fs.slots.seen();
+}
+
 TEST_CASE("operations write to several slots for a reason") {
   Names seen;
-  for (const auto& names : {with_names_and_contents(), with_lists(), with_known_blocks(),
-                            with_packs(), with_import(), with_objects(), with_mounts()}) {
+  for (const auto& names :
+       {with_names_and_contents(), with_lists(), with_known_blocks(), with_packs(), with_rewriter(),
+        with_import(), with_objects(), with_mounts()}) {
     seen.insert(names.begin(), names.end());
   }
   for (const auto& [name, reason] : slot_reasons()) {

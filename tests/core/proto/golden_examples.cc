@@ -382,6 +382,7 @@ Examples<Operation> operation_examples() {
   std::ranges::move(group_operation_examples(), std::back_inserter(out));
   std::ranges::move(mount_operation_examples(), std::back_inserter(out));
   std::ranges::move(schedule_operation_examples(), std::back_inserter(out));
+  std::ranges::move(rewriting_operation_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -434,6 +435,7 @@ Examples<Reply> reply_examples() {
   std::ranges::move(object_reply_examples(), std::back_inserter(out));
   std::ranges::move(group_reply_examples(), std::back_inserter(out));
   std::ranges::move(mount_reply_examples(), std::back_inserter(out));
+  out.emplace_back("file_progress", FileProgress{1, 2, true});
   return out;
 }
 
@@ -458,6 +460,7 @@ Examples<Query> query_examples() {
   std::ranges::move(encryption_query_examples(), std::back_inserter(out));
   std::ranges::move(mount_query_examples(), std::back_inserter(out));
   out.emplace_back("schedules", SchedulesQuery{});
+  std::ranges::move(rewriting_query_examples(), std::back_inserter(out));
   return out;
 }
 
@@ -491,6 +494,7 @@ Examples<Answer> answer_examples() {
   std::ranges::move(group_answer_examples(), std::back_inserter(out));
   std::ranges::move(mount_answer_examples(), std::back_inserter(out));
   std::ranges::move(schedule_answer_examples(), std::back_inserter(out));
+  std::ranges::move(rewriting_answer_examples(), std::back_inserter(out));
   return out;
 }
 

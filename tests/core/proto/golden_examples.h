@@ -36,6 +36,11 @@ Examples<metadata::Operation> mount_operation_examples();
 Examples<metadata::Reply> mount_reply_examples();
 Examples<metadata::Query> mount_query_examples();
 Examples<metadata::Answer> mount_answer_examples();
+// In rewriting_examples.cc.
+Examples<metadata::Operation> rewriting_operation_examples();
+Examples<metadata::Query> rewriting_query_examples();
+Examples<metadata::Answer> rewriting_answer_examples();
+
 // In schedule_examples.cc.
 Examples<metadata::Operation> schedule_operation_examples();
 Examples<metadata::Answer> schedule_answer_examples();

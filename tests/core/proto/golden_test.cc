@@ -94,6 +94,7 @@ TEST_CASE("answers to commands have the bytes that they always had, sent and kep
     if (std::holds_alternative<AppendActivated>(reply) || std::holds_alternative<SealBegun>(reply))
       continue;
     if (std::holds_alternative<ConversionBegun>(reply)) continue;
+    if (std::holds_alternative<FileProgress>(reply)) continue;
     if (std::holds_alternative<StraysOrdered>(reply)) continue;
     if (std::holds_alternative<Unfinished>(reply)) continue;
     const std::string bytes = metadata::encode_response(response);

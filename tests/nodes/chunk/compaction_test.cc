@@ -41,7 +41,7 @@ void remove_most(LocalCluster& cluster, Put& put) {
       CHECK(remove(cluster, path_of(writer, i)).has_value());
       put.done.erase(path_of(writer, i));
     }
-  REQUIRE_EQ(cluster.metadata.machine.sparse_blocks({}, 10).size(), 1u);
+  REQUIRE_EQ(cluster.metadata.sparse_blocks().size(), 1u);
 }
 
 void run_until(LocalCluster& cluster, const std::function<bool()>& reached, Duration limit) {
@@ -56,9 +56,13 @@ sim::Host& host_of(LocalCluster& cluster, NodeId node) {
   return **std::ranges::find_if(hosts, [&](const auto& host) { return host->name() == name; });
 }
 
-BlockId only_sparse(LocalCluster& cluster) {
-  return cluster.metadata.machine.sparse_blocks({}, 1).at(0).block;
+// No block is replaced by a narrower block while its server may still be alive.
+void give_up(LocalCluster& cluster, NodeId node) {
+  cluster.world.run_for(3s);
+  REQUIRE(cluster.metadata.apply(metadata::SetNodeState{node, placement::NodeState::kDead, {}}));
 }
+
+BlockId only_sparse(LocalCluster& cluster) { return cluster.metadata.sparse_blocks().at(0).block; }
 
 bool is_gone(LocalCluster& cluster, BlockId block) {
   return cluster.metadata.machine.referrers(block, {}).error().is(Code::kNotFound);
@@ -80,9 +84,8 @@ TEST_CASE("what files have left of a block is moved elsewhere, and its shards ar
   CHECK_EQ(cluster.metadata.moves, static_cast<int>(put.done.size()));
   check_sound(cluster);
   check_files(cluster, put, kWriters, kFiles, kMost);
-  CHECK_EQ(cluster.metadata.machine.counters().pack_bytes, 0u);
 
-  // The new block is sealed and converted, too, and is left alone.
+  // The new block is left alone.
   cluster.world.run_for(90s);
   const auto after = cluster.metadata.machine.counters();
   CHECK_EQ(after.garbage_blocks, 0u);
@@ -102,15 +105,17 @@ TEST_CASE("a compaction that is cut off by a crash is ended by another server") 
         {.seed = seed, .block_bytes = 4 * limits::kMiB, .inline_bytes = kInline, .pack = true});
     Put put = put_settled(cluster);
     remove_most(cluster, put);
-    const auto sparse = cluster.metadata.machine.sparse_blocks({}, 1).at(0);
+    const auto sparse = cluster.metadata.sparse_blocks().at(0);
     cluster.metadata.compacts = true;
-    run_until(cluster, [&] { return cluster.metadata.moves > 0; }, 10s);
+    run_until(cluster, [&] { return cluster.metadata.machine.counters().garbage_blocks > 0; }, 10s);
     CHECK_LT(cluster.metadata.moves, static_cast<int>(put.done.size()));
     host_of(cluster, sparse.nodes.front()).crash();
+    give_up(cluster, sparse.nodes.front());
     run_until(cluster, [&] { return is_gone(cluster, sparse.block); }, 60s);
     CHECK_EQ(cluster.metadata.moves, static_cast<int>(put.done.size()));
     check_sound(cluster);
     check_files(cluster, put, kWriters, kFiles, kMost);
+    cluster.metadata.compacts = false;
     cluster.boot_all();
     cluster.world.run_for(90s);
     check_sound(cluster);
@@ -157,7 +162,7 @@ TEST_CASE("copied, cut, joined and appended files are the same after a compactio
   // The bytes that several files have are there once.
   cluster.world.run_for(90s);
   const size_t distinct =
-      a.size() + 900 + b.size() + bytes_of(2, 0, kMost).size() + bytes_of(3, 0, kMost).size();
+      a.size() + b.size() + bytes_of(2, 0, kMost).size() + bytes_of(3, 0, kMost).size();
   CHECK_EQ(cluster.metadata.machine.counters().pack_bytes, distinct);
   check_sound(cluster);
   check();
@@ -167,8 +172,9 @@ TEST_CASE("bytes that one server lost are rebuilt when they are moved") {
   LocalCluster cluster({.block_bytes = 4 * limits::kMiB, .inline_bytes = kInline, .pack = true});
   Put put = put_settled(cluster);
   remove_most(cluster, put);
-  const auto sparse = cluster.metadata.machine.sparse_blocks({}, 1).at(0);
+  const auto sparse = cluster.metadata.sparse_blocks().at(0);
   host_of(cluster, sparse.nodes.front()).power_off();
+  give_up(cluster, sparse.nodes.front());
   cluster.metadata.compacts = true;
   run_until(cluster, [&] { return is_gone(cluster, sparse.block); }, 60s);
   check_sound(cluster);

@@ -25,7 +25,7 @@ TEST_CASE("the bytes of packed puts that a quota refused go with the next compac
   auto counters = cluster.metadata.machine.counters();
   CHECK_EQ(counters.pack_bytes, kept.size() + kRefused * 9'000u);
   CHECK_EQ(counters.packed_bytes, kept.size());
-  REQUIRE_EQ(cluster.metadata.machine.sparse_blocks({}, 10).size(), 1u);
+  REQUIRE_EQ(cluster.metadata.sparse_blocks().size(), 1u);
 
   cluster.metadata.compacts = true;
   cluster.world.run_for(120s);

@@ -10,11 +10,11 @@
 #include "core/proto/cluster.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/leader/append_tasks.h"
-#include "nodes/metadata/leader/compaction.h"
 #include "nodes/metadata/leader/deletion.h"
 #include "nodes/metadata/leader/expiry.h"
 #include "nodes/metadata/leader/liveness.h"
 #include "nodes/metadata/leader/registration.h"
+#include "nodes/metadata/leader/rewriting/rewrites.h"
 #include "nodes/metadata/raft/raft_server.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -53,7 +53,7 @@ class Leader {
     expiry.emplace(env, ExpiryOptions{.session_silence = 20s, .lease_silence = 5s}, *group);
     deletion.emplace(env, DeletionOptions{.grace = 10s}, *group);
     append_tasks.emplace(env, *group);
-    compaction.emplace(env, CompactionOptions{.sparse_for = 10s, .again_after = 40s}, *group);
+    rewrites.emplace(env, RewriteOptions{.sparse_for = 10s}, *group);
     co_await nursery(env, [&](Nursery& children) { return drive(children, script); });
   }
 
@@ -112,7 +112,7 @@ class Leader {
   std::optional<Expiry> expiry;
   std::optional<Deletion> deletion;
   std::optional<AppendTasks> append_tasks;
-  std::optional<Compaction> compaction;
+  std::optional<Rewrites> rewrites;
   bool finished = false;
 
  private:
@@ -122,7 +122,7 @@ class Leader {
     children.spawn(expiry->run());
     children.spawn(deletion->run());
     children.spawn(append_tasks->run());
-    children.spawn(compaction->run());
+    children.spawn(rewrites->run());
     co_await group->leadership();
     placement::Policy policy = *placement::Policy::parse("rep-1");
     co_await must(CreateCluster{kCluster, policy, limits::kBlockBytesMin, 64 * limits::kKiB});
@@ -548,43 +548,25 @@ Task<BlockId> sparse_block(Leader& leader, ClientId client, int number) {
 Task<> compactions(Leader& leader) {
   const ClientId client = co_await with_servers(leader, 3);
   const std::vector<NodeId> all{NodeId(11), NodeId(12), NodeId(13)};
-  const auto taken = [&] {
-    std::map<BlockId, std::set<NodeId>> out;
-    for (const NodeId node : all)
-      for (const BlockId block : leader.compaction->take(node)) out[block].insert(node);
-    return out;
-  };
   co_await leader.must(MakeDirectory{"/.packs", true, {}}, client);
-  std::vector<BlockId> blocks;
-  for (int i = 0; i < 5; ++i) blocks.push_back(co_await sparse_block(leader, client, i));
-  CHECK_EQ(leader.group->state().sparse_blocks({}, 10).size(), 5u);
+  for (int i = 0; i < 5; ++i) co_await sparse_block(leader, client, i);
   co_await leader.hear_all_for(all, 9s);
-  CHECK(taken().empty());  // too young
-  co_await leader.hear_all_for(all, 7s);
-  const auto begun = taken();
-  REQUIRE_EQ(begun.size(), 3u);
-  CHECK_FALSE(begun.contains(blocks[3]));
-  std::set<NodeId> busy;
-  for (const auto& [block, nodes] : begun) busy.insert(nodes.begin(), nodes.end());
-  CHECK_EQ(busy.size(), 3u);  // one for each server
+  CHECK_FALSE(leader.rewrites->has_work());  // too young
+  co_await leader.hear_all_for(all, 4s);
+  const auto begun = leader.rewrites->take(all[0], {});
+  REQUIRE_EQ(begun.size(), 1u);
+  CHECK_EQ(begun[0].emptied.size(), 5u);
+  CHECK(leader.rewrites->take(all[0], {&begun[0].id, 1}).empty());
   co_await leader.hear_all_for(all, 10s);
-  CHECK(taken().empty());  // each is told once
+  CHECK(leader.rewrites->take(all[1], {}).empty());
 
-  // One of them is done: its server takes the fourth.
-  const auto later = std::get<ClientRegistered>(*co_await leader.must(RegisterClient{})).client;
-  co_await leader.must(Remove{.path = "/f-0"}, later);
-  co_await leader.hear_all_for(all, 6s);
-  const auto next = taken();
-  REQUIRE_EQ(next.size(), 1u);
-  CHECK((next.at(blocks[3]) == begun.at(blocks[0])));
-  // Others were not done in time: what waits comes before them, and then they are handed out again.
-  co_await leader.hear_all_for(all, 26s);
-  const auto again = taken();
-  CHECK(again.contains(blocks[4]));
-  CHECK_EQ(again.contains(blocks[1]) + again.contains(blocks[2]), 1);
+  // The first server has restarted, and no longer names its task.
+  CHECK(leader.rewrites->take(all[0], {}).empty());
+  co_await leader.hear_all_for(all, 3s);
+  CHECK_EQ(leader.rewrites->take(all[1], {}).size(), 1u);
 }
 
-TEST_CASE("blocks of packs with little in use are handed out to be compacted, one to a server") {
+TEST_CASE("sparse blocks are handed out together, and again when their server forgets them") {
   play(compactions);
 }
 

@@ -76,7 +76,7 @@ void print_packs(Output& output, const EncryptionReport& report) {
                             counted(left.files, "file"), size_in_words(left.bytes),
                             counted(report.packs, "pack")));
   print_examples(output, left);
-  output.line("    a pack is compacted only when it is closed and more than half of it is unused");
+  output.line("    a pack is compacted only when it is closed and over a quarter of it is unused");
 }
 
 void print_remaining_copies(Output& output, const EncryptionReport& report) {

@@ -12,6 +12,7 @@
 #include "tools/dogfs/cli/policy_option.h"
 #include "tools/dogfs/cli/text/entry_text.h"
 #include "tools/dogfs/cli/text/quantity.h"
+#include "tools/dogfs/files/conversion_commands.h"
 #include "tools/dogfs/files/encryption_report.h"
 #include "tools/dogfs/keys/key_holders.h"
 #include "tools/dogfs/session/client_command.h"
@@ -30,6 +31,8 @@ struct PolicyRequest {
   bool encrypt = false;
   bool no_encrypt = false;
   bool existing = false;
+  bool dry_run = false;
+  std::optional<uint64_t> rate;
   std::optional<std::string> key;
 };
 
@@ -81,11 +84,46 @@ Task<Result<void>> prepare_for_existing(Context context, std::string path, Polic
   co_return Result<void>();
 }
 
+// The parts of --existing that a request asks for.
+struct ExistingWork {
+  bool converts = false;
+  bool encrypts = false;
+};
+
+// Alone, the flag is the way to renew keys, which must not convert the whole cluster.
+Task<Result<ExistingWork>> existing_work(Context context, PolicyRequest request, bool sets_policy) {
+  const bool tuned = request.dry_run || request.rate;
+  if (!request.existing && tuned)
+    co_return fail(Code::kInvalid, "--dry-run and --rate need --existing");
+  if (!request.existing) co_return ExistingWork();
+  CO_TRY(ring, co_await context.client.key_ring());
+  const bool asks_for_keys = request.encrypt || request.key;
+  if (request.dry_run && asks_for_keys)
+    co_return fail(Code::kInvalid,
+                   "--dry-run plans no encryption; leave out --encrypt and --key-name");
+  const bool encrypts = asks_for_keys || !ring.keys.empty();
+  const ExistingWork work{sets_policy || tuned || !encrypts, encrypts && (asks_for_keys || !tuned)};
+  if (work.converts) CO_TRY_VOID(co_await check_can_convert(context));
+  co_return work;
+}
+
+Task<Result<void>> plan_existing(Context context, std::string path, PolicyRequest request,
+                                 std::optional<placement::Policy> policy) {
+  if (request.inherit && path == "/" && !policy)
+    co_return fail(Code::kInvalid, "name the storage policy of the plan with --policy");
+  const std::string parent = path.substr(0, std::max<size_t>(1, path.rfind('/')));
+  CO_TRY(found, co_await context.client.attributes(request.inherit ? parent : path));
+  co_return co_await show_conversion_plan(context, path, policy.value_or(found.policy),
+                                          request.rate);
+}
+
 Task<Result<void>> policy(Context context, PolicyRequest request) {
   CO_TRY(path, remote_path(request.path));
   CO_TRY(layout, parse_layout(request.layout));
   const std::string named_key = request.key.value_or("");
   if (request.existing) CO_TRY_VOID(co_await prepare_for_existing(context, path, request));
+  CO_TRY(work, co_await existing_work(context, request, layout.policy || request.inherit));
+  if (request.dry_run) co_return co_await plan_existing(context, path, request, layout.policy);
   CO_TRY(key, co_await key_to_set(context, request));
   layout.encryption_key = key;
   if (request.inherit || layout != metadata::Layout()) {
@@ -96,9 +134,11 @@ Task<Result<void>> policy(Context context, PolicyRequest request) {
     CO_TRY_VOID(co_await await_encryption(context, path));
   json row{{"path", path}, {"policy", found.attributes.policy.text()}};
   add_layout(path, found.attributes, row);
+  if (work.converts) row["converting"] = true;
   context.output.object(row);
   layout_table(row).print(context.output);
-  if (request.existing) co_return co_await encrypt_and_report(context, path, named_key);
+  if (work.converts) CO_TRY_VOID(co_await start_conversion(context, path, request.rate));
+  if (work.encrypts) co_return co_await encrypt_and_report(context, path, named_key);
   co_return Result<void>();
 }
 
@@ -196,9 +236,12 @@ void add_policy_command(CLI::App& admin, Output& output) {
   made.command.flag("--encrypt", made.request->encrypt, "Encrypt new files")
       .option("--key-name", made.request->key, "Encrypt new files with this key of the ring")
       .flag("--existing", made.request->existing,
-            "Also encrypt existing files, and renew older keys")
+            "Also convert or encrypt existing files, and renew older keys")
+      .flag("--dry-run", made.request->dry_run, "Only show the plan of the conversion")
+      .size("--rate", made.request->rate, "Convert at most so many bytes a second; 0 pauses")
       .flag("--no-encrypt", made.request->no_encrypt, "Do not encrypt new files");
   made.command.flag("--inherit", made.request->inherit, "Use the settings of the parent directory");
+  add_conversions_command(admin, output);
 }
 
 void add_placement_command(CLI::App& admin, Output& output) {

@@ -53,7 +53,10 @@ FileHandle BlockCopy::share(InodeId home, std::string_view name, const FileRow& 
   // Mutant M440: a later step of a copy begins one block too far.
   const size_t first = upload_ && MUTANT("M440") ? begin_ + 1 : begin_;
   for (size_t i = first; i < end_; ++i) share_block(tables_, row_.extents[i].block, source_, file);
-  for (size_t i = first; i < end_; ++i) note_packed(tables_, file, copy, row_.extents[i].block);
+  for (size_t i = first; i < end_; ++i) {
+    note_packed(tables_, file, copy, row_.extents[i].block, true);
+    note_copied(tables_, source_, row_.extents[i].block);
+  }
   return file;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/base/limits.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
@@ -156,16 +157,31 @@ bool keeps_packed_bytes(const Tables& tables, const FileRow& row) {
          (tables.serves_mounts() && row.posix.claims > 0);
 }
 
-void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId id) {
+void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId id, bool copied) {
   const auto block = tables.block(id);
   if (!block || !block->pack || !block->shared) return;
   auto known = tables.referrer(id, file.file);
   if (!known) return;
   uint64_t bytes = 0;
-  for (const Extent& extent : row.extents) bytes += extent.block == id ? extent.length : 0;
-  if (known->bytes == bytes) return;
-  known->bytes = bytes;
-  tables.put(id, file.file, *known);
+  Digest ranges;
+  for (const Extent& extent : row.extents) {
+    if (extent.block != id) continue;
+    bytes += extent.length;
+    ranges.add(extent.block_offset).add(extent.length);
+  }
+  const bool may_have_copies =
+      known->ranges != 0 || (copied && tables.settings().settings.cluster_version >= kAgingVersion);
+  const ReferrerRow now{
+      known->home, bytes,
+      may_have_copies && bytes > 0 ? static_cast<uint32_t>(ranges.value() | 1) : 0};
+  if (now != *known) tables.put(id, file.file, now);
+}
+
+void note_copied(Tables& tables, FileHandle source, BlockId block) {
+  if (tables.settings().settings.cluster_version < kAgingVersion || !tables.block(block)->pack)
+    return;
+  const auto known = tables.referrer(block, source.file);
+  if (known && known->ranges == 0) note_packed(tables, source, *tables.file(source), block, true);
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const PutPacked& operation) {

@@ -45,8 +45,11 @@ void note_moved(Tables& tables, BlockId id);
 bool keeps_packed_bytes(const Tables& tables, const FileRow& row);
 
 // Notes how much the file has of the block, if that is of a pack and the file refers to it; to be
-// said whenever a file's extents changed.
-void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId block);
+// said whenever a file's extents changed. `copied`: another file may have the same ranges.
+void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId block,
+                 bool copied = false);
+// The same for the source of a copy, which a snapshot may have alone.
+void note_copied(Tables& tables, FileHandle source, BlockId block);
 
 Response apply(Tables& tables, const EntryContext& entry, const PutPacked& operation);
 // kDenied, too, for who names an asker: nobody moves what others have.

@@ -163,8 +163,13 @@ void store_moved(Tables& tables, const EntryContext& entry, FileHandle file, con
   }
   for (const Extent& extent : after.extents)
     if (moved.contains(extent.block) || extent.block == to) transfer.has(file, {&extent, 1});
-  for (const BlockId block : left) note_moved(tables, block);
+  bool copied = false;
+  for (const BlockId block : left) {
+    note_moved(tables, block);
+    copied = copied || tables.referrer(block, file.file).value_or(ReferrerRow()).ranges != 0;
+  }
   transfer.settle(tables, entry, Waste::kMoved);
+  if (copied) note_packed(tables, file, after, to, true);
 }
 
 }  // namespace
@@ -196,7 +201,8 @@ bool count_live_bytes(Tables& tables, BlockId id, FileHandle file) {
   row.shared = true;
   row.pack = true;
   tables.put(id, row);
-  for (const FileHandle holder : files) note_packed(tables, holder, *tables.file(holder), id);
+  for (const FileHandle holder : files)
+    note_packed(tables, holder, *tables.file(holder), id, files.size() > 1);
   return true;
 }
 

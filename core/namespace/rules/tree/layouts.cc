@@ -91,8 +91,8 @@ Response apply(Tables& tables, const EntryContext& entry, const SetLayout& opera
   }
   if (target.entry->kind != EntryKind::kDirectory) {
     return fail(Code::kPrecondition,
-                "{} is a file, and files keep the policy they were made with; to change it, get "
-                "the file and put it again",
+                "{} is a file, and files keep the policy they were made with; to change it, set "
+                "the policy of its directory with --existing",
                 shown(operation.path));
   }
   DirectoryRow row = *tables.directory(target.entry->id);

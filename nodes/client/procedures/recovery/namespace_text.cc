@@ -283,6 +283,7 @@ Result<json> referrer_line(const key::Parsed& key, std::string_view value) {
             {"file", hex(key::file_of(key.tail))},
             {"home", hex(row.home)}};
   if (row.bytes > 0) line["bytes"] = row.bytes;
+  if (row.ranges != 0) line["ranges"] = row.ranges;
   return line;
 }
 
@@ -488,7 +489,8 @@ ImportedRow block_row(const Line& line) {
 ImportedRow referrer_row(const Line& line) {
   return {key::referrer(id_at<BlockId>(line, "block"), id_at<InodeId>(line, "file")),
           encode(ReferrerRow{.home = id_at<InodeId>(line, "home"),
-                             .bytes = optional_at<uint64_t>(line, "bytes").value_or(0)})};
+                             .bytes = optional_at<uint64_t>(line, "bytes").value_or(0),
+                             .ranges = optional_at<uint32_t>(line, "ranges").value_or(0)})};
 }
 
 ImportedRow known_row(const Line& line) {

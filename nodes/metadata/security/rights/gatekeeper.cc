@@ -30,8 +30,8 @@ uint64_t holder_of(const Principal& principal) {
   return holder << 2 | 2;
 }
 
-// Whether a chunk server may send this operation. It may name only paths of packs, for compaction,
-// and may activate only its own appends.
+// Whether a chunk server may send this operation. It may name only paths of packs, as the
+// compaction of earlier releases does, and may activate only its own appends.
 bool is_upkeep(const metadata::Tables& tables, const Principal& principal,
                const metadata::Operation& operation) {
   if (const auto* make = std::get_if<metadata::MakeDirectory>(&operation))

@@ -51,6 +51,7 @@ void cluster_members(Fields field, ClusterShape& shape) {
   field("known_content", shape.known_content);
   field("stand_ins", shape.stand_ins);
   field("append_idle", shape.append_idle);
+  field("cold_after", shape.cold_after);
   field.size("compaction", shape.compaction_bytes_per_second);
   field("compact_after", shape.compact_after);
   field("buggify", shape.buggify);
@@ -236,6 +237,7 @@ void course_members(Fields field, Scenario& scenario) {
   field("drain_every", scenario.drain_every);
   field("status_every", scenario.status_every);
   field("inline_every", scenario.inline_every);
+  field("convert_every", scenario.convert_every);
   field("restore_every", scenario.restore_every);
   field.choice("drill", scenario.drill, kDrills);
   field("faults_until", scenario.faults_until);

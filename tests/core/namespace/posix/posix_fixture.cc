@@ -8,6 +8,7 @@
 #include "core/namespace/api/pack_path.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
+#include "tests/core/namespace/rewriting/sparse_blocks.h"
 
 #include "tests/doctest.h"
 
@@ -253,22 +254,24 @@ uint64_t PosixFixture::compact() {
   close_pack();
   std::vector<BlockId> sparse;
   for (const auto& [group, machine] : groups)
-    sparse.insert(sparse.end(), machine.tables().sparse().begin(), machine.tables().sparse().end());
+    for (const BlockId block : sparse_blocks(machine)) sparse.push_back(block);
   uint64_t moves = 0;
   for (const BlockId block : sparse) {
     for (BlockReferrers page{.more = true}; page.more;) {
       page = std::get<BlockReferrers>(granted(read(ReferrersQuery{block, page.last})));
       for (const PackedFile& file : page.files) {
         for (const PackedRange& range : file.ranges) {
-          const PackedPayload to = pack(blocks_.at(block).substr(range.offset, range.length));
-          lead_at(block, MovePacked{file.file, block, range.offset, range.length, to.pack, to.block,
-                                    to.block_offset});
+          const ReserveBlock reserve{slot_of(block).value, page.block.policy, range.length};
+          const PlacedBlock to = std::get<ConversionBegun>(lead_at(block, reserve)).next;
+          blocks_[to.block] = blocks_.at(block).substr(range.offset, range.length);
+          MoveBytes move{to.block, {}, {{file.file, block, range.offset, range.length}}};
+          for (const PlacedShard& shard : to.shards) move.shards.push_back({shard.index, 1});
+          lead_at(block, move);
           ++moves;
         }
       }
     }
   }
-  close_pack();
   return moves;
 }
 

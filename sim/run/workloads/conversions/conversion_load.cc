@@ -1,0 +1,261 @@
+// The operator who converts trees while faults come, and the oracles of the rewriter (README.md).
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <string>
+#include <tuple>
+#include <variant>
+
+#include "core/namespace/api/cluster_version.h"
+#include "core/namespace/store/recoded_generation.h"
+#include "core/namespace/store/tables.h"
+#include "nodes/client/appender.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/client/procedures/conversions.h"
+#include "sim/check/content.h"
+#include "sim/run/cluster/desk.h"
+#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/workloads/workload.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr const char* kConvertedTree = "/converted-tree";
+constexpr const char* kConvertedFiles = "/converted-tree/below";
+constexpr const char* kNeverConverted = "/converted-never";
+constexpr const char* kConvertedLog = "/converted-tree/log";
+constexpr Duration kRewrittenWithin = 150s;
+
+class ConversionLoad final : public WorkloadRun {
+ public:
+  explicit ConversionLoad(const RunContext& run)
+      : run_(run),
+        random_(run.machines.random("conversions", 0)),
+        usual_(*placement::Policy::parse(run.scenario.cluster.policy)) {}
+
+  void faults_begin() override {
+    open_desk(run_.machines, "conversion-operator", [this](Desk desk) { return work(desk); });
+  }
+  void faults_end() override { stopping_ = true; }
+  void verify() override { verifying_ = true; }
+  bool verified() override { return verified_; }
+
+  void judge(const RunEvidence& evidence) override {
+    for (const CommittedCommand& committed : evidence.log->commands()) {
+      if (!committed.response) continue;
+      const metadata::Operation& operation = committed.command.operation;
+      if (const auto* commit = std::get_if<metadata::CommitConversion>(&operation))
+        figures_["blocks_recoded"] += metadata::recoded_in(commit->generation) ? 1 : 0;
+      if (const auto* move = std::get_if<metadata::MoveBytes>(&operation))
+        figures_["inline_files_moved"] += move->ranges.front().from ? 0 : move->ranges.size();
+      figures_["demands_checked"] += std::holds_alternative<metadata::CheckDemands>(operation);
+    }
+  }
+  void count(Tally& tally) const override {
+    for (const auto& [figure, value] : figures_) tally[figure] = value;
+  }
+
+ private:
+  struct File {
+    std::string bytes;
+    metadata::Attributes attributes;
+  };
+
+  // No wider and no weaker than the cluster's own, so that the fault budget holds.
+  placement::Policy draw_policy(bool stronger) {
+    const uint32_t m = usual_.parity_shards() + (stronger && usual_.data_shards() > 1 ? 1 : 0);
+    const uint64_t k = random_.between(1, usual_.width() - m);
+    return *placement::Policy::parse(k == 1 ? fmt::format("rep-{}", m + 1)
+                                            : fmt::format("rs-{}-{}", k, m));
+  }
+
+  static Task<bool> convert(Desk desk, std::string path, placement::Policy policy,
+                            std::optional<uint64_t> rate = {}) {
+    co_return co_await desk.client.set_layout(path, {.policy = policy}, false) &&
+        co_await procedures::convert_tree(desk.client, path, rate);
+  }
+
+  Task<> work(Desk desk) {
+    const placement::Policy strong = draw_policy(true);
+    for (const char* path : {kNeverConverted, kConvertedTree})
+      while (!stopping_ && !co_await desk.client.make_directory(path, true, strong))
+        co_await desk.env.sleep(500ms);
+    while (!stopping_) {
+      co_await add_files(desk);
+      const auto rate = random_.chance(1, 4) ? std::optional(random_.below(4) << 16) : std::nullopt;
+      if (random_.chance(1, 3))
+        co_await convert(desk, "/", draw_policy(false), rate);
+      else
+        co_await convert(desk, kConvertedTree, draw_policy(random_.chance(1, 2)), rate);
+      co_await desk.env.sleep(run_.scenario.convert_every);
+      check_strength();
+    }
+    while (!verifying_) co_await desk.env.sleep(200ms);
+    co_await finish(desk);
+    verified_ = true;
+  }
+
+  // A file counts only if the outcomes of all its changes are known.
+  Task<> add_files(Desk desk) {
+    nodes::Client& client = desk.client;
+    if (!co_await client.make_directory(kConvertedFiles, true, {})) co_return;
+    for (const uint64_t length : std::array<uint64_t, 3>{1500, 9000, 30'000}) {
+      const bool copied = length == 9000;
+      const std::string name = fmt::format("/f{}", ++names_);
+      const std::string path = (copied ? kNeverConverted : kConvertedFiles) + name;
+      std::string bytes(make_bytes(length, names_).text());
+      nodes::MemorySource source(bytes);
+      nodes::PutOptions options;
+      options.pack = random_.chance(1, 3);
+      if (!co_await client.put(path, source, std::move(options))) continue;
+      if (random_.chance(1, 4)) bytes.resize(length / 3);
+      if (bytes.size() < length && !co_await client.truncate(path, bytes.size())) continue;
+      co_await remember(client, path, bytes);
+      if (copied && co_await client.copy(path, kConvertedFiles + name, false))
+        co_await remember(client, kConvertedFiles + name, bytes);
+    }
+    if (auto log = co_await client.open_append(kConvertedLog, {})) {
+      const std::string line = fmt::format("line {}\n", names_);
+      if (const auto offset = co_await (*log)->append(Buffer::copy(line))) lines_[*offset] = line;
+      std::ignore = co_await client.close_appends((*log)->file());
+    }
+  }
+
+  Task<> remember(nodes::Client& client, std::string path, std::string bytes) {
+    if (const auto found = co_await client.attributes(path)) files_[path] = {bytes, *found};
+  }
+
+  metadata::FileRow row_of(const File& file) const {
+    return tables().file({file.attributes.home, file.attributes.id}).value_or(metadata::FileRow());
+  }
+  const metadata::Tables& tables() const { return run_.simulation->census.state().tables(); }
+
+  void check_strength() {
+    for (const auto& [path, file] : files_) {
+      const metadata::FileRow row = row_of(file);
+      for (const metadata::Extent& extent : row.extents)
+        if (const auto block = tables().block(extent.block);
+            !block->has_log() && block->policy.is_weaker_than(row.policy))
+          run_.violations.add(Oracle::kDurability, "{} demands {}, and has a block of {}", path,
+                              row.policy.text(), block->policy.text());
+    }
+  }
+
+  // Empty: nothing is left to do.
+  std::string find_unfinished(const placement::Policy& policy) const {
+    if (const metadata::Counters left = tables().counters(); left.conversions > 0)
+      return fmt::format("a conversion has not ended; {} blocks are marked",
+                         left.converting_blocks);
+    for (const auto& [path, file] : files_) {
+      if (!path.starts_with(kConvertedTree)) continue;
+      const metadata::FileRow row = row_of(file);
+      if (row.policy != policy) return fmt::format("{} is still {}", path, row.policy.text());
+      for (const metadata::Extent& extent : row.extents)
+        if (const auto block = tables().block(extent.block);
+            !block->shared && block->policy != policy)
+          return fmt::format("{} still has a block of {}", path, block->policy.text());
+    }
+    const auto log = run_.simulation->census.state().stat(kConvertedLog);
+    if (log && log->blocks > 4 && run_.scenario.cluster.deletion_grace < kRewrittenWithin / 4)
+      return fmt::format("a log of {} bytes still has {} blocks", log->length, log->blocks);
+    return "";
+  }
+
+  // A cluster that stays short of servers converts nothing, but must still give the bytes.
+  Task<> finish(Desk desk) {
+    if (!run_.scenario.expect.durable || files_.empty()) co_return;
+    const Cluster& cluster = run_.simulation->cluster;
+    const bool whole = tables().settings().settings.cluster_version >= metadata::kAgingVersion &&
+                       std::ranges::none_of(cluster.chunk(),
+                                            [&](Host* host) { return cluster.is_excused(*host); });
+    const placement::Policy policy = draw_policy(false);
+    while (whole && !(co_await convert(desk, kConvertedTree, policy) &&
+                      co_await procedures::convert_tree(desk.client, "/")))
+      co_await desk.env.sleep(500ms);
+    for (const Instant end = desk.env.now() + kRewrittenWithin; whole;) {
+      co_await desk.env.sleep(500ms);
+      check_strength();
+      const std::string left = find_unfinished(policy);
+      if (!left.empty() && desk.env.now() < end) continue;
+      if (!left.empty()) run_.violations.add(Oracle::kRedundancy, "in a healed cluster {}", left);
+      ++figures_["conversions_judged"];
+      break;
+    }
+    co_await read_all(desk);
+  }
+
+  static Task<std::string> bytes_at(Desk desk, std::string path) {
+    for (;; co_await desk.env.sleep(500ms))
+      if (nodes::MemorySink sink; co_await desk.client.get(path, sink, {})) co_return sink.bytes;
+  }
+
+  Task<> read_all(Desk desk) {
+    for (const auto& [path, file] : files_) {
+      if (co_await bytes_at(desk, path) != file.bytes)
+        run_.violations.add(Oracle::kWrongBytes, "{} has other bytes after its rewriting", path);
+      const metadata::FileRow row = row_of(file);
+      if (row.changes != file.attributes.changes || row.modified != file.attributes.modified)
+        run_.violations.add(Oracle::kLinearizability, "rewriting changed the version of {}", path);
+    }
+    if (lines_.empty()) co_return;
+    const std::string log = co_await bytes_at(desk, kConvertedLog);
+    for (const auto& [offset, line] : lines_)
+      if (offset > log.size() || log.compare(offset, line.size(), line) != 0)
+        run_.violations.add(Oracle::kWrongBytes, "the joined log lacks its line at {}", offset);
+  }
+
+  const RunContext& run_;
+  Random random_;
+  const placement::Policy usual_;
+  std::map<std::string, File> files_;
+  std::map<uint64_t, std::string> lines_;  // by offset
+  uint64_t names_ = 0;
+  Tally figures_;
+  bool stopping_ = false;
+  bool verifying_ = false;
+  bool verified_ = false;
+};
+
+// The model of concatenations knows a file as inline for ever, so those runs keep such files.
+void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
+  Random random = Random(seed).fork("conversions");
+  ClusterShape& shape = scenario.cluster;
+  const auto is_large = [](const Workload& load) { return load.size_max > 256 << 10; };
+  if (shape.older_build || shape.groups.names > 0 ||
+      std::ranges::any_of(scenario.workload, is_large) || !random.chance(1, 7))
+    return;
+  scenario.convert_every = draw_duration(random, 1s, 4s);
+  shape.append_idle = 2s;
+  shape.deletion_grace = std::min(shape.deletion_grace, draw_duration(random, 1s, 4s));
+  shape.compact_after = std::min(shape.compact_after, draw_duration(random, 500ms, 2s));
+  if (std::ranges::none_of(scenario.workload, [](auto& load) { return load.mix.concatenate > 0; }))
+    shape.cold_after = draw_duration(random, 1s, 5s);
+}
+
+std::vector<Mutant> rewriter_mutants() {
+  constexpr const char* kJudged = "conversions_judged";
+  return {
+      {"M4100", "bytes that a truncation cuts off are never freed", {Oracle::kSpace}, kJudged},
+      {"M4101", "a shared block is weakened for one of its files", {Oracle::kDurability}, kJudged},
+      {"M4102", "a conversion leaves out subdirectories", {Oracle::kRedundancy}, kJudged},
+      {"M4103", "a recoded block survives fewer losses", {Oracle::kDurability}, "blocks_recoded"},
+      {"M4104", "a move changes the version of a file", {Oracle::kLinearizability}, "pack_moves"},
+      {"M4105", "the blocks of a slow log are never joined", {Oracle::kRedundancy}, kJudged},
+  };
+}
+
+}  // namespace
+
+WorkloadKind conversions_workload() {
+  return {
+      .name = "the conversions",
+      .is_in = [](const Scenario& scenario) { return scenario.convert_every > 0s; },
+      .make = make_workload<ConversionLoad>,
+      .redraw = redraw_with_conversions,
+      .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked"},
+      .floors = {{"conversions_judged", 20}, {"blocks_recoded", 500}, {"inline_files_moved", 20}},
+      .mutants = {rewriter_mutants()}};
+}
+
+}  // namespace dogfs::sim

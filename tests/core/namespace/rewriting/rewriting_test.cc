@@ -1,0 +1,211 @@
+// The log entries of the rewriter, with the leader and the chunk servers played by the test.
+#include <string>
+#include <vector>
+
+#include "core/namespace/rules/rewriting/moves.h"
+
+#include "tests/core/namespace/packs_fixture.h"
+#include "tests/core/namespace/rewriting/sparse_blocks.h"
+
+namespace dogfs::metadata {
+namespace {
+
+struct Rewriting : Packs {
+  using Packs::Packs;
+
+  Reply done(const Response& response) const {
+    REQUIRE_MESSAGE(response.has_value(), (response ? "" : response.error().message));
+    check_sound();
+    return *response;
+  }
+  void set_policy(const std::string& directory, const char* policy) {
+    done(make_directory(directory, true));
+    done(ask(SetLayout{directory, {.policy = *placement::Policy::parse(policy)}}));
+  }
+  FileProgress step(const std::string& directory, FileProgress from = {}) {
+    const FileStep one{machine.stat(directory)->id, "f", {}, true, from};
+    return std::get<FileProgress>(done(lead(ConvertFiles{{one}})));
+  }
+  BlockRow row(BlockId block) const { return *machine.tables().block(block); }
+  Response begin(BlockId block) {
+    return lead(BeginConversion{block, row(block).generation, index.value, {}});
+  }
+  CommitConversion written(const Response& placed) const {
+    const PlacedBlock next = std::get<ConversionBegun>(done(placed)).next;
+    return {next.block, next.generation, committed(next, next.shards.size()).shards};
+  }
+  void recode(BlockId block) { done(lead(written(begin(block)))); }
+  MoveBytes copy_of(std::vector<MovedRange> ranges) {
+    uint64_t length = 0;
+    for (MovedRange& range : ranges) range.to_offset = std::exchange(length, length + range.length);
+    const CommitConversion block = written(lead(ReserveBlock{.policy = {}, .length = length}));
+    return {block.block, block.shards, std::move(ranges)};
+  }
+  uint32_t moved(const MoveBytes& move) { return std::get<StepTaken>(done(lead(move))).entries; }
+};
+
+TEST_CASE("a cut block is emptied, also when its file is cut again meanwhile") {
+  Rewriting fs;
+  fs.done(fs.put("/f", {1000}));
+  const BlockId old = fs.block_of("/f").block;
+  fs.done(fs.ask(Truncate{"/f", 100}));
+  CHECK_EQ(fs.machine.tables().rewrites().dead_bytes(), 900u);
+  const MoveBytes move = fs.copy_of({{fs.file_of("/f"), old, 0, 100}});
+  fs.done(fs.ask(Truncate{"/f", 60}));
+  const Attributes before = *fs.machine.stat("/f");
+  CHECK_EQ(fs.moved(move), 1u);
+  CHECK_EQ(fs.moved(move), 0u);
+  CHECK((*fs.machine.stat("/f") == before));
+  CHECK(fs.row(old).is_garbage());
+  CHECK_EQ(fs.machine.tables().rewrites().dead_bytes(), 40u);
+}
+
+TEST_CASE("a block that was cut before the upgrade is found after a restart") {
+  Rewriting fs(kAgingVersion - 1);
+  fs.done(fs.put("/f", {1000}));
+  fs.done(fs.ask(Truncate{"/f", 100}));
+  const BlockId block = fs.block_of("/f").block;
+  CHECK_FALSE(fs.row(block).pack);
+  fs.machine = *copy_through_snapshot(fs.machine, 1000);
+  CHECK(fs.machine.tables().rewrites().contains(RewriteReason::kCut, block.value));
+  fs.done(fs.lead(SetClusterVersion{kAgingVersion}));
+  fs.done(fs.lead(CountLiveBytes{block, fs.file_of("/f")}));
+  CHECK_EQ(sparse_blocks(fs.machine).size(), 1u);
+}
+
+TEST_CASE("a move is refused with too few shards, a wrong range, or an expired reservation") {
+  Rewriting fs;
+  fs.done(fs.put("/f", {100}));
+  const BlockId old = fs.block_of("/f").block;
+  MoveBytes move = fs.copy_of({{fs.file_of("/f"), old, 0, 100}});
+  SUBCASE("shards") { move.shards.pop_back(); }
+  SUBCASE("no such shard") { move.shards.back().index = 99; }
+  SUBCASE("range") { move.ranges[0].to_offset = UINT64_MAX; }
+  SUBCASE("expired") { fs.done(fs.lead(OrderDeletion{{move.block}, {}})); }
+  CHECK_FALSE(fs.lead(move).has_value());
+  CHECK_EQ(fs.block_of("/f").block, old);
+  fs.check_sound();
+}
+
+TEST_CASE("moved neighbours become one extent") {
+  Rewriting fs;
+  fs.done(fs.put("/f", {10, 20, 30, 40}));
+  const FileLocation location = *fs.machine.locate("/f", {});
+  std::vector<MovedRange> ranges;
+  for (const LocatedBlock& block : location.blocks)
+    ranges.push_back({location.file, block.block, 0, block.length});
+  fs.moved(fs.copy_of(ranges));
+  CHECK_EQ(fs.block_of("/f").length, 100u);
+  CHECK_EQ(fs.garbage(), 4u);
+}
+
+TEST_CASE("a year of a line a minute takes few blocks, and is not rewritten for each line") {
+  std::vector<Extent> log;
+  uint64_t rewritten = 0;
+  constexpr uint64_t kLines = uint64_t{365} * 24 * 60;
+  for (uint64_t line = 0; line < kLines; ++line) {
+    log.push_back({.length = 1000});
+    const auto run = tiny_run(std::span(log).last(std::min<size_t>(log.size(), 16)));
+    if (run.empty()) continue;
+    uint64_t bytes = 0;
+    for (const Extent& extent : run) bytes += extent.length;
+    const auto first = log.begin() + (run.data() - log.data());
+    first->length = bytes;
+    log.erase(first + 1, first + std::ssize(run));
+    rewritten += bytes;
+  }
+  CHECK_LT(log.size(), 150u);
+  CHECK_LT(rewritten, 20 * kLines * 1000);
+}
+
+TEST_CASE("inline bytes are shown and moved only by their fingerprint, and never those of users") {
+  Rewriting fs;
+  const std::string bytes(600, 'x');
+  fs.done(fs.ask(SetInlineBytes{1000}));
+  fs.done(fs.make_directory("/.users"));
+  for (const std::string path : {"/f", "/guessed", "/.users/f"}) {
+    fs.done(fs.put_inline(path, bytes));
+    const FileHandle file = fs.file_of(path);
+    const MovedRange range{
+        file, {}, 0, 600, inline_fingerprint(file, path == "/guessed" ? "y" : bytes)};
+    const auto shown = std::get<InlineBytes>(*fs.machine.answer(InlineBytesQuery{{range}}));
+    CHECK_EQ(shown.contents.at(0) == bytes, path == "/f");
+    fs.moved(fs.copy_of({range}));
+    CHECK_EQ(fs.machine.stat(path)->is_inline(), path != "/f");
+  }
+}
+
+TEST_CASE("a large file gets its stronger policy only after its last block") {
+  Rewriting fs;
+  fs.set_policy("/a", "rs-2-1");
+  fs.done(fs.put("/a/f", std::vector<uint64_t>(limits::kConversionStepMax + 2, 10)));
+  fs.set_policy("/a", "rs-3-3");
+  const auto pass = [&] { return fs.step("/a", fs.step("/a")); };
+  CHECK(pass().waiting);
+  const auto blocks = fs.machine.locate("/a/f", {})->blocks;
+  for (size_t i = 1; i < blocks.size(); ++i) fs.recode(blocks[i].block);
+  CHECK(pass().waiting);
+  CHECK_EQ(fs.machine.stat("/a/f")->policy.text(), "rs-2-1");
+  fs.recode(blocks[0].block);
+  CHECK_FALSE(pass().waiting);
+  CHECK_EQ(fs.machine.stat("/a/f")->policy.text(), "rs-3-3");
+  fs.forget_formers();
+  CHECK_FALSE(fs.row(blocks[0].block).append.has_value());
+}
+
+TEST_CASE("a shared block is weakened only when all its files allow it") {
+  Rewriting fs;
+  for (const char* directory : {"/a", "/b"}) fs.set_policy(directory, "rs-4-2");
+  fs.done(fs.put("/a/f", {10}));
+  fs.done(fs.ask(Copy{.from = "/a/f", .to = "/b/f"}));
+  const BlockId block = fs.block_of("/a/f").block;
+  const bool a_first = fs.file_of("/a/f").file < fs.file_of("/b/f").file;
+  const std::string first = a_first ? "/a" : "/b";
+  const std::string second = a_first ? "/b" : "/a";
+  fs.set_policy(first, "rs-2-1");
+  fs.step(first);
+  CHECK_EQ(outcome(fs.begin(block)), "precondition");
+  fs.done(fs.lead(CheckDemands{block}));
+  CHECK_FALSE(fs.row(block).converts_to.has_value());
+
+  fs.set_policy(second, "rs-2-1");
+  fs.step(second);
+  fs.step(first);
+  fs.done(fs.lead(CheckDemands{block}));
+  CHECK_EQ(outcome(fs.ask(Copy{.from = "/a/f", .to = "/strong"})), "precondition");
+  fs.recode(block);
+  CHECK_EQ(fs.row(block).policy.text(), "rs-2-1");
+}
+
+TEST_CASE("a recoding is refused once its mark has changed, its file has gone, or a shard lacks") {
+  Rewriting fs;
+  fs.set_policy("/a", "rs-4-2");
+  fs.done(fs.put("/a/f", {10}));
+  fs.set_policy("/a", "rs-2-2");
+  fs.step("/a");
+  CommitConversion commit = fs.written(fs.begin(fs.block_of("/a/f").block));
+  SUBCASE("mark") {
+    fs.set_policy("/a", "rs-4-2");
+    fs.step("/a");
+  }
+  SUBCASE("file") { fs.done(fs.remove("/a/f")); }
+  SUBCASE("shard") { commit.shards.pop_back(); }
+  CHECK_FALSE(fs.lead(commit).has_value());
+  CHECK_EQ(fs.row(commit.block).policy.text(), "rs-4-2");
+  CHECK(check_invariants(*copy_through_snapshot(fs.machine, 100)).has_value());
+}
+
+TEST_CASE("a conversion that was started again is not ended by the earlier run") {
+  Rewriting fs;
+  fs.done(fs.ask(ConvertTree{"/", 5}));
+  const uint64_t first = fs.index.value;
+  fs.done(fs.ask(ConvertTree{"/", 0}));
+  fs.done(fs.lead(FinishConversion{kRootDirectory, first, 0, kSlots - 1}));
+  CHECK_EQ(fs.machine.counters().conversions, 1u);
+  fs.done(fs.lead(FinishConversion{kRootDirectory, first + 1, 0, kSlots - 1}));
+  CHECK_EQ(fs.machine.counters().conversions, 0u);
+  CHECK_EQ(outcome(ask_as(fs, {"alice", {}}, ConvertTree{"/"})), "denied");
+}
+
+}  // namespace
+}  // namespace dogfs::metadata

@@ -1,0 +1,19 @@
+#pragma once
+// The blocks that a leader with roomy disks would have emptied, the sparsest first. For tests that
+// play the rewriter themselves.
+
+#include <vector>
+
+#include "core/namespace/state_machine.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::metadata {
+
+inline std::vector<BlockId> sparse_blocks(const StateMachine& machine) {
+  std::vector<BlockId> out;
+  for (const auto& [key, candidate] : machine.tables().rewrites().queue(RewriteReason::kSparse))
+    if (key.live_percent < limits::kPackLivePercentMin) out.emplace_back(key.id);
+  return out;
+}
+
+}  // namespace dogfs::metadata
