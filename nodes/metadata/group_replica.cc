@@ -57,6 +57,7 @@ GroupReplica::GroupReplica(const Shared& shared, MetadataGroup& hosted, Metadata
                      std::bind_front(&SnapshotServer::serve, &snapshot_server)),
       snapshot_reader(shared.env, group, shared.root, snapshot_calls),
       snapshot_taker(shared.env, group, snapshot_calls, snapshot_reader),
+      snapshot_scheduler(shared.env, group, snapshot_taker),
       old_row_pruner(shared.env, group, shared.root, snapshot_reader, snapshot_taker),
       held_blocks(shared.env, group, snapshot_calls),
       snapshot_server({shared.env, group, coordinator, exports, snapshot_reader, held_blocks}),
@@ -86,6 +87,7 @@ Task<> GroupReplica::drive(Nursery& children) {
   children.spawn(unreadable_files.run());
   children.spawn(trash.run());
   children.spawn(exports.run());
+  if (group.id() == kRootGroup) children.spawn(snapshot_scheduler.run());
   children.spawn(old_row_pruner.run());
   children.spawn(held_blocks.run());
   children.spawn(requests.run(children));

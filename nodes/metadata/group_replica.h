@@ -25,6 +25,7 @@
 #include "nodes/metadata/requests/request_service.h"
 #include "nodes/metadata/snapshots/held_blocks.h"
 #include "nodes/metadata/snapshots/old_row_pruner.h"
+#include "nodes/metadata/snapshots/schedules/snapshot_scheduler.h"
 #include "nodes/metadata/snapshots/snapshot_calls.h"
 #include "nodes/metadata/snapshots/snapshot_reader.h"
 #include "nodes/metadata/snapshots/snapshot_server.h"
@@ -89,6 +90,7 @@ class GroupReplica {
   SnapshotCalls snapshot_calls;
   SnapshotReader snapshot_reader;
   SnapshotTaker snapshot_taker;
+  SnapshotScheduler snapshot_scheduler;
   OldRowPruner old_row_pruner;
   HeldBlocks held_blocks;
   SnapshotServer snapshot_server;

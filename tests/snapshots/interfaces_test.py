@@ -228,7 +228,7 @@ class Snapshots(MachineCase):
         self.put("a/file")
         self.snapshot("create", "s", "--keep-until", "1d")
         self.put("new")
-        path, user = self.path, self.cluster.add_user("ada", "read-write")
+        path, user = self.path, self.cluster.add_user("ada", "readwrite")
         for code, *words in (
                 (4, "create", path, "s"), (2, "create", path, "a/b"), (3, "create", "/none", "s"),
                 (2, "create", path, "t", "--keep-until", "2040"), (5, "delete", path, "s"),
