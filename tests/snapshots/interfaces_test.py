@@ -115,6 +115,16 @@ class Snapshots(MachineCase):
         self.snapshot("delete", "good", done["saved"]["name"])
         self.assertEqual(described(self.fresh_mount("/clone/of/tree")), good)
 
+    def test_stored_again_with_its_rights(self):
+        self.put("tree/file", bytes(9000))
+        top = self.via.mounted(self.path + "/tree")
+        (top / "file").chmod(0o660)
+        os.setxattr(top, "system.posix_acl_default", ACL)
+        self.snapshot("create", "s")
+        self.cluster.dogfs("mkdir", "/strong", "--policy", "rep-3")
+        self.snapshot("restore", "s", "--to", "/strong", below="/tree")
+        self.assertEqual(described(self.via.mounted("/strong")), described(top))
+
     def test_a_diff_has_every_hard_link(self):
         """ceph 70953."""
         top = self.via.mounted(self.path)

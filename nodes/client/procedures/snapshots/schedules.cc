@@ -1,5 +1,6 @@
 #include "nodes/client/procedures/snapshots/schedules.h"
 
+#include "core/env/env.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/put/put_parts.h"
@@ -46,8 +47,8 @@ Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client) 
   if (!listed && !listed.error().is(Code::kDenied)) co_return fail(listed.error());
   if (!listed || listed->empty()) co_return std::move(status);
   status.schedules = *std::move(listed);
-  CO_TRY(time, co_await client.cluster_time());
-  status.schedules_at = time.stamp;
+  const auto time = co_await client.cluster_time();
+  status.schedules_at = time ? time->stamp : client.put_parts().env.wall_now();
   co_return std::move(status);
 }
 

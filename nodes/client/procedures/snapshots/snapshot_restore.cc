@@ -9,6 +9,7 @@
 #include "core/env/env.h"
 #include "core/env/perform_all.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/posix/acl.h"
 #include "core/namespace/api/reserved_names.h"
 #include "core/namespace/api/schedules/dated_name.h"
 #include "nodes/client/procedures/paths.h"
@@ -53,6 +54,7 @@ class SnapshotRestorer {
       top.now = std::move(sealed);
     }
     if (!top.now && !request_.dry_run) CO_TRY_VOID(co_await make_parent(parent_path(request_.to)));
+    may_inherit_acls_ = !is_tree(top.then);
     co_await restore_all({std::move(top)});
     const bool is_idle = done_.files + done_.directories + done_.removed == 0 && !stopped_;
     if (done_.saved && is_idle && co_await nodes::delete_tree_snapshot(now_, done_.saved->number))
@@ -164,6 +166,7 @@ class SnapshotRestorer {
     CO_TRY_VOID(co_await complete(*then_, pair.paths.from, pair.then));
     const metadata::EntryImage* now = pair.now ? &pair.now->image : nullptr;
     auto wanted = directory_to_restore(pair.paths, pair.then->image, now);
+    if (!wanted.attributes.protection.default_acl.empty()) may_inherit_acls_ = true;
     if (now == nullptr || now->attributes != wanted.attributes) {
       CO_TRY_VOID(co_await write_directory(pair));
       note_restored(pair, done_.directories);
@@ -244,9 +247,27 @@ class SnapshotRestorer {
                  .attributes = attributes_to_restore(pair.paths, image.attributes)});
       memory_.give_back(image.length);
       CO_TRY_VOID(copied);
+      CO_TRY_VOID(co_await correct_protection(pair));
     }
     done_.bytes += image.length;
     note_restored(pair, done_.files);
+    co_return Result<void>();
+  }
+
+  // A copy that had to move its bytes is a put, which inherits ACLs and drops a capability.
+  Task<Result<void>> correct_protection(NamePair& pair) {
+    const metadata::InodeAttributes& wanted = pair.then->image.attributes;
+    if (!may_inherit_acls_ && wanted.protection.empty()) co_return Result<void>();
+    CO_TRY(found, co_await now_.attributes(pair.paths.to));
+    if (found.inode.protection == wanted.protection || found.modified != pair.then->image.modified)
+      co_return Result<void>();
+    metadata::SetAttributes change{.path = pair.paths.to,
+                                   .version = found.version(),
+                                   .group = wanted.group,
+                                   .mode = wanted.mode,
+                                   .protection = same_protection(wanted)};
+    if (!change.protection.acl) change.protection.acl.emplace();
+    CO_TRY_VOID(co_await now_.set_attributes(std::move(change)));
     co_return Result<void>();
   }
 
@@ -264,6 +285,7 @@ class SnapshotRestorer {
   std::set<metadata::FileHandle> kept_;
   SnapshotRestored done_;
   bool stopped_ = false;
+  bool may_inherit_acls_ = false;  // some directory of the target may have a default ACL
 };
 
 }  // namespace
