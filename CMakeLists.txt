@@ -238,6 +238,7 @@ dogfs_script_test(encryption_test      tests/process/encryption/encryption_test.
 dogfs_script_test(master_key_test      tests/process/encryption/master_key_test.py ${program})
 dogfs_script_test(formats_test         tests/formats/formats_test.py    ${program} -k Releases)
 dogfs_script_test(migrations_test      tests/formats/formats_test.py    ${program} -k Migrations)
+dogfs_script_test(conversion_test      tests/formats/conversion_test.py ${program})
 dogfs_script_test(secure_servers_test  tests/security/servers_test.py   ${program})
 dogfs_script_test(server_keys_test     tests/security/server_keys_test.py ${program})
 dogfs_script_test(saved_files_test     tests/security/saved_files_test.py ${program} NO_LAUNCHER)

@@ -4,6 +4,7 @@
 #include <functional>
 #include <span>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "core/base/mutation.h"
@@ -114,7 +115,8 @@ Task<Result<void>> ByteMover::add_live_bytes(BlockId block) {
 // Ranges that overlap are copied as one stretch. Only a stretch longer than a block is cut.
 Task<Result<void>> ByteMover::add_ranges(metadata::LocatedBlock block, Ranges ranges) {
   if (ranges.empty()) co_return Result<void>();
-  std::ranges::stable_sort(ranges, {}, &metadata::MovedRange::offset);
+  std::ranges::sort(ranges, {},
+                    [](const auto& range) { return std::tuple(range.offset, range.file); });
   CO_TRY(read, copier_.reader_of(block));
   BlockWindow window(std::move(read), end_of_range(std::ranges::max(ranges, {}, end_of_range)));
   for (auto first = ranges.begin(), last = first; first != ranges.end(); first = last) {
@@ -180,7 +182,8 @@ Task<Result<void>> ByteMover::store() {
 
 // The rows of many files of other groups may be too much for one transaction.
 Task<Result<void>> ByteMover::commit(metadata::MoveBytes move, Ranges ranges) {
-  std::ranges::stable_sort(ranges, {}, &metadata::MovedRange::file);
+  std::ranges::sort(ranges, {},
+                    [](const auto& range) { return std::tuple(range.file, range.to_offset); });
   size_t most = limits::kMovesPerEntry;
   for (std::span left(ranges); !left.empty();) {
     const auto part = left.first(std::min(most, left.size()));

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::sim {
@@ -100,6 +101,7 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
   const Rows rows = read_rows(tables.rows());
   SpaceRecount recount;
   recount.file_bytes = bytes_below_root(rows);
+  const bool rewrites = tables.settings().settings.cluster_version >= metadata::kAgingVersion;
   std::map<BlockId, uint64_t> in_use;  // bytes that files have
   for (const auto& [name, file] : rows.files)
     for (const auto& extent : file.extents) {
@@ -117,7 +119,10 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     const bool sealed = block.state == metadata::BlockState::kSealed;
     if (sealed) recount.block_bytes += block.length;
     // Bytes that were overwritten or cut off must come back, too.
-    if (sealed && !block.append) recount.packs[id] = {block.length, used->second};
+    const bool may_be_held = tables.snapshots().any() &&
+                             used->second * 100 >= block.length * limits::kHeldLivePercentMin;
+    if (sealed && !block.append && rewrites && !may_be_held)
+      recount.packs[id] = {block.length, used->second};
     if (!block.pack) continue;
     recount.pack_bytes += block.length;
     recount.packed_bytes += used->second;

@@ -85,7 +85,7 @@ TEST_CASE("a pack that stays sparse is found, and one that is compacted in time 
   watch.look(recount(), Instant(9s));
   CHECK_EQ(found(1s), 0u);
   CHECK_EQ(found(2s), 1u);
-  // Half of it is enough.
+  // The watch counts each copy.
   fs.done(fs.ask(metadata::Copy{.from = "/a", .to = "/copy", .version = {}}));
   watch.look(recount(), Instant(10s));
   CHECK_EQ(found(100s), 0u);

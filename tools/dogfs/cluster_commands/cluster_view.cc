@@ -169,6 +169,7 @@ json cluster_line(const LocalCluster& cluster, const ClusterView& view) {
   count("block_bytes", &metadata::Counters::block_bytes);
   count("known_blocks", &metadata::Counters::known_blocks);
   count("stand_in_blocks", &metadata::Counters::stand_in_blocks);
+  count("converting_blocks", &metadata::Counters::converting_blocks);
   line["file_bytes"] = view.status ? json(view.status->file_bytes) : json();
   const auto more = view.status ? amplification(*view.status) : std::nullopt;
   line["space_amplification"] = more ? json(*more) : json();

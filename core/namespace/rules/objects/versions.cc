@@ -222,7 +222,10 @@ NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std:
   detach_copy(tables, row);
   for (const Extent& extent : row.extents)
     share_block(tables, extent.block, source.dentry.file(), out.file);
-  for (const Extent& extent : row.extents) note_packed(tables, out.file, row, extent.block);
+  for (const Extent& extent : row.extents) {
+    note_packed(tables, out.file, row, extent.block, true);
+    note_copied(tables, source.dentry.file(), extent.block);
+  }
   return out;
 }
 

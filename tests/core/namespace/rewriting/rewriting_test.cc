@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/rewriting/moves.h"
 
 #include "tests/core/namespace/packs_fixture.h"
