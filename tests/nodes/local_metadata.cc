@@ -223,7 +223,8 @@ Task<Result<rpc::Reply>> LocalMetadata::shard_report(rpc::Call call) {
   CO_TRY_VOID(rpc::parse(call.message, request));
   model_.reports += request.shards_size();
   proto::ShardReportReply reply;
-  compare(model_.machine.tables(), request, reply);
+  uint64_t uncounted = 0;
+  compare(model_.machine, request, {uncounted, 1}, reply);
   co_return answer(reply.SerializeAsString());
 }
 
