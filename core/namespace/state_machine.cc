@@ -64,6 +64,7 @@ class AddressWriter {
     fill(member);
   }
   void if_set(int, std::string_view, const Protection&) {}
+  void fixed(int, std::string_view, const auto&) {}
 
  private:
   template <class Member>

@@ -45,10 +45,6 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kDrainDisk,          "drain_disk",           kChunk,    kOperators},
     {Method::kChunkStatus,        "chunk_status",         kChunk,    kOperators},
     {Method::kChunkPing,          "chunk_ping",           kChunk,    kChunk},
-    {Method::kReadClock,          "read_clock",           kServers,  kMetadata},
-    {Method::kClusterTime,        "cluster_time",         kMetadata, kKnown},
-    {Method::kAcceptTime,         "accept_time",          kMetadata, kAdmin},
-    {Method::kShardLate,          "shard_late",           kChunk,    kBlockUsers},
     {Method::kAppendRecord,       "append_record",        kChunk,    kBlockUsers},
     {Method::kAppendLength,       "append_length",        kChunk,    kBlockUsers},
     {Method::kAppendStore,        "append_store",         kChunk,    kChunk},
@@ -78,6 +74,10 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kMetrics,            "metrics",              kServers,  kOperators},
     {Method::kLogs,               "logs",                 kServers,  kOperators},
     {Method::kKeepLogs,           "keep_logs",            kServers,  kGateway},
+    {Method::kReadClock,          "read_clock",           kServers,  kMetadata},
+    {Method::kClusterTime,        "cluster_time",         kMetadata, kKnown},
+    {Method::kAcceptTime,         "accept_time",          kMetadata, kAdmin},
+    {Method::kShardLate,          "shard_late",           kChunk,    kBlockUsers},
 });
 // clang-format on
 static_assert(std::ranges::is_sorted(kRules, {}, &MethodRule::method));
