@@ -54,7 +54,7 @@ Result<std::vector<backup::StoredObject>> list_store_folder(const StorePath& fol
   std::error_code error;
   std::filesystem::directory_iterator at(folder, error);
   if (error == std::errc::no_such_file_or_directory) return objects;
-  for (; !error && at != std::default_sentinel; at.increment(error)) {
+  for (; !error && at != std::filesystem::directory_iterator(); at.increment(error)) {
     struct stat status{};
     if (::stat(at->path().c_str(), &status) != 0 && errno != ENOENT)
       return fail_errno(errno, at->path().native());
