@@ -52,8 +52,7 @@ Task<Result<void>> TreeSaver::save(std::vector<BlobId> previous) {
   if (!inherited.encryption_key.empty())
     manifest_.root.image.layout.encryption_key = inherited.encryption_key;
   co_await save_directory(manifest_.path, std::move(previous), manifest_.root);
-  // Mutant M4704: a backup that lacks an unreadable file counts as complete.
-  manifest_.unreadable = crew_.failures() > 0 && MUTANT("M4704") ? 0 : crew_.failures();
+  manifest_.unreadable = crew_.failures();
   co_return crew_.state();
 }
 

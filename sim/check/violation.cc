@@ -24,6 +24,7 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kWrongBytes: return "wrong_bytes";
     case Oracle::kSecrecy: return "secrecy";
     case Oracle::kScrub: return "scrub";
+    case Oracle::kBackup: return "backup";
     case Oracle::kVerdict: return "verdict";
     case Oracle::kSpread: return "spread";
     case Oracle::kInvariants: return "invariants";
@@ -76,6 +77,7 @@ std::string_view broken_promise(Oracle oracle) {
     case Oracle::kWrongBytes: return "a read returned bytes that nobody wrote";
     case Oracle::kSecrecy: return "a disk holds a key, or plain bytes of an encrypted file";
     case Oracle::kScrub: return "the scrub missed a damaged shard";
+    case Oracle::kBackup: return "a backup did not restore its files";
     case Oracle::kVerdict: return "a sound shard was recorded as lost";
     case Oracle::kSpread: return "a new block has more shards in one place than it must";
     case Oracle::kInvariants: return "the metadata contradict themselves or the disks";

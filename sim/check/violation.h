@@ -36,6 +36,7 @@ enum class Oracle : uint8_t {
   kWrongBytes,           // a read returned what nobody wrote
   kSecrecy,              // no disk holds a key, or plain bytes of an encrypted file
   kScrub,                // a pass of the scrub finds every spoiled shard
+  kBackup,               // every backup has its data, and restores its tree
   kVerdict,              // a shard counts as lost only if that very file is spoiled
   kInvariants,           // placement and references
   kPersistence,          // a member keeps what it promised, over restarts, too

@@ -20,6 +20,7 @@ inline bool is_object_path(std::string_view path) {
   if (!path.starts_with('/')) return false;
   if (path.starts_with(kOpenedDirectory) || path.starts_with(kRestoresDirectory)) return true;
   path.remove_prefix(1);
+  if (path.starts_with("backed-up-")) return true;
   if (path.starts_with(kShapedStem) || path.starts_with(kMountedStem)) return true;
   if (path.starts_with("mixed-") || path.starts_with(".mixed-")) return true;  // ../mixed
   if (path.starts_with("converted-")) return true;

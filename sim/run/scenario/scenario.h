@@ -385,6 +385,7 @@ struct Scenario {
   Duration drain_every{};    // likewise, has a chunk server emptied, or thinks better of it
   Duration status_every{};   // likewise, asks the status or ok-to-stop, and is judged
   Duration inline_every{};   // likewise, changes the inline size
+  Duration backup_every{};   // the pause between two backups of a tree; 0: there are none
   Duration convert_every{};  // likewise, converts a tree to another storage policy
   Duration restore_every{};  // likewise, restores a tree snapshot
   Drill drill = Drill::kNone;

@@ -44,6 +44,9 @@ Examples<metadata::Answer> rewriting_answer_examples();
 // In schedule_examples.cc.
 Examples<metadata::Operation> schedule_operation_examples();
 Examples<metadata::Answer> schedule_answer_examples();
+// In image_examples.cc.
+Examples<metadata::Operation> image_operation_examples();
+Examples<metadata::Answer> image_answer_examples();
 
 metadata::Asker asker_example();
 placement::Node node_example();

@@ -36,6 +36,8 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs cat", "dogfs cat /logs/app.log"},
     {"dogfs head", "dogfs head -n 5 /logs/app.log"},
     {"dogfs tail", "dogfs tail -f /logs/app.log"},
+    {"dogfs backup", "dogfs backup / https://s3.example.org/backups --key-file backup.key",
+     "data/backup.md"},
     {"dogfs import", "dogfs import s3 https://s3.example.org/photos", "s3.md"}}},
   {"Use files with any program", "mount.md", {
     {"dogfs mount", "dogfs mount /mnt/dogs\n"
@@ -99,6 +101,13 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs trash restore", "dogfs trash restore /photos/dog.jpg"},
     {"dogfs import s3", "dogfs import s3 https://s3.example.org/photos --latest", "s3.md"},
     {"dogfs chunk inspect", "dogfs chunk inspect /srv/disk1/dogfs", "disaster.md"}}},
+  {"", "data/backup.md", {
+    {"dogfs backup key", "dogfs backup key backup.key"},
+    {"dogfs backup list", "dogfs backup list /mnt/backups"},
+    {"dogfs backup verify", "dogfs backup verify /mnt/backups"},
+    {"dogfs backup restore", "dogfs backup restore /mnt/backups /photos/dog.jpg\n"
+                             "dogfs backup restore /mnt/backups /photos --into photos"},
+    {"dogfs backup prune", "dogfs backup prune /mnt/backups --keep 7d,4w,12mo"}}},
   {"", "data/snapshots.md", {
     {"dogfs snapshot create", "dogfs snapshot create /photos monday"},
     {"dogfs snapshot list", "dogfs snapshot list /photos"},

@@ -237,6 +237,7 @@ void course_members(Fields field, Scenario& scenario) {
   field("drain_every", scenario.drain_every);
   field("status_every", scenario.status_every);
   field("inline_every", scenario.inline_every);
+  field("backup_every", scenario.backup_every);
   field("convert_every", scenario.convert_every);
   field("restore_every", scenario.restore_every);
   field.choice("drill", scenario.drill, kDrills);

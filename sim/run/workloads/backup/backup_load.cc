@@ -59,7 +59,8 @@ class BackupSeries {
         violations_.add(Oracle::kBackup, "a backup of the unchanged {} has sent data", top_);
     }
     described_[newest_] = std::move(before);
-    const auto back = static_cast<ptrdiff_t>(env_.random().chance(1, 4) ? env_.random().below(described_.size()) : 0);
+    const auto back = static_cast<ptrdiff_t>(
+        env_.random().chance(1, 4) ? env_.random().below(described_.size()) : 0);
     co_return co_await mirror(std::next(described_.rbegin(), back)->first);
   }
 
@@ -67,14 +68,17 @@ class BackupSeries {
   Task<Result<void>> clean_up() {
     CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client_));
     for (const metadata::TreeSnapshot& snapshot : snapshots)
-      if (snapshot.path == top_) CO_TRY_VOID(co_await nodes::delete_tree_snapshot(client_, snapshot.number));
-    for (const std::string& path : {top_, top_ + "-standby"}) (void)co_await client_.remove(path, true, true);
+      if (snapshot.path == top_)
+        CO_TRY_VOID(co_await nodes::delete_tree_snapshot(client_, snapshot.number));
+    for (const std::string& path : {top_, top_ + "-standby"})
+      (void)co_await client_.remove(path, true, true);
     co_return Result<void>();
   }
 
  private:
   Task<Result<void>> set_versioning(std::string state) {
-    const metadata::LabelChange label{metadata::LabelKind::kXattr, std::string(metadata::kVersioningLabel), state};
+    const metadata::LabelChange label{metadata::LabelKind::kXattr,
+                                      std::string(metadata::kVersioningLabel), state};
     CO_TRY_VOID(co_await client_.set_attributes({.path = top_, .labels = {label}}));
     co_return Result<void>();
   }
@@ -84,7 +88,8 @@ class BackupSeries {
       CO_TRY_VOID(co_await client_.put_parts().session.execute(metadata::EnableMounts{}));
       CO_TRY_VOID(co_await client_.make_directory(top_, true, {}));
     }
-    if (versioned_) CO_TRY_VOID(co_await set_versioning(env_.random().chance(1, 5) ? "Suspended" : "Enabled"));
+    if (versioned_)
+      CO_TRY_VOID(co_await set_versioning(env_.random().chance(1, 5) ? "Suspended" : "Enabled"));
     for (int i = 0; i < kSourceChangesPerRound; ++i) {
       const auto changed = co_await change_source_tree(env_, client_, top_);
       if (changed || !backup::is_transient(changed.error())) continue;
@@ -97,7 +102,8 @@ class BackupSeries {
   Task<Result<backup::BackedUp>> back_up(StoreMishap mishap) {
     BackupCommand command(env_, objects_, std::move(mishap));
     CO_TRY(done, co_await backup::back_up(command.repository, client_, {top_}));
-    if (!done.manifest.is_complete()) co_return fail(Code::kUnavailable, "the backup is incomplete");
+    if (!done.manifest.is_complete())
+      co_return fail(Code::kUnavailable, "the backup is incomplete");
     newest_ = std::max(newest_, done.manifest.number);
     ++tally_["backups"];
     co_return done;
@@ -124,34 +130,49 @@ class BackupSeries {
       case 0: co_return co_await try_backup({.at = "put packs/", .is_full = true});
       case 1: co_return co_await try_backup({.at = "", .passes = random.below(10)});
       case 2: co_return co_await prune({.at = "", .passes = random.below(16)});
-      case 3: co_return co_await try_backup({.at = early ? "put pending/" : "put backups/", .meanwhile = race(true)});
+      case 3:
+        co_return co_await try_backup(
+            {.at = early ? "put pending/" : "put backups/", .meanwhile = race(true)});
       case 4:
         // The first run leaves packs that the prune dooms, and that the second run could use.
         co_await try_backup({.at = "put pending/", .is_full = true});
-        co_return co_await prune({.at = early ? "put doomed/" : "remove packs/", .meanwhile = race(false)});
+        co_return co_await prune(
+            {.at = early ? "put doomed/" : "remove packs/", .meanwhile = race(false)});
       default:
-        co_await perform_all(env_, 3, 3, [this](size_t i) { return i == 0 ? prune() : try_backup(); });
+        co_await perform_all(env_, 3, 3,
+                             [this](size_t i) { return i == 0 ? prune() : try_backup(); });
     }
   }
 
   Task<> judge_store() {
     BackupCommand command(env_, objects_);
-    const auto report = [this](const Error& error) { violations_.add(Oracle::kBackup, "the store of {}: {}", top_, error.message); };
-    const auto verified = co_await backup::verify(command.repository, {.observer = {.fails = report}});
+    const auto report = [this](const Error& error) {
+      violations_.add(Oracle::kBackup, "the store of {}: {}", top_, error.message);
+    };
+    const auto verified =
+        co_await backup::verify(command.repository, {.observer = {.fails = report}});
     if (!verified && newest_ != 0) report(verified.error());
     const auto stored = (co_await command.repository.manifests()).value().intact;
-    const auto is_recent = [this](const backup::Manifest& manifest) { return manifest.is_complete() && manifest.number >= newest_; };
+    const auto is_recent = [this](const backup::Manifest& manifest) {
+      return manifest.is_complete() && manifest.number >= newest_;
+    };
     if (newest_ != 0 && std::ranges::none_of(stored, is_recent))
-      violations_.add(Oracle::kBackup, "backup {} of {} is gone, and none has followed it", newest_, top_);
-    std::erase_if(described_, [&](const auto& known) { return std::ranges::count(stored, known.first, &backup::Manifest::number) == 0; });
+      violations_.add(Oracle::kBackup, "backup {} of {} is gone, and none has followed it", newest_,
+                      top_);
+    std::erase_if(described_, [&](const auto& known) {
+      return std::ranges::count(stored, known.first, &backup::Manifest::number) == 0;
+    });
   }
 
   Task<Result<backup::Restored>> restore(uint64_t number, bool dry_run) {
     BackupCommand command(env_, objects_);
     CO_TRY(selection, co_await backup::select(command.repository, number, ""));
     Result<void> failure;
-    const backup::RestoreOptions options{.to = top_ + "-standby", .mirror = true, .dry_run = dry_run,
-                                         .observer = {.fails = [&](const Error& error) { failure = fail(error); }}};
+    const backup::RestoreOptions options{
+        .to = top_ + "-standby",
+        .mirror = true,
+        .dry_run = dry_run,
+        .observer = {.fails = [&](const Error& error) { failure = fail(error); }}};
     CO_TRY(done, co_await backup::restore(command.repository, client_, selection, options));
     CO_TRY_VOID(failure);
     co_return done;
@@ -164,11 +185,14 @@ class BackupSeries {
     for (const auto& [name, text] : found) wanted.try_emplace(name);
     for (const auto& [name, text] : wanted)
       if (found[name] != text)
-        violations_.add(Oracle::kBackup, "in backup {} of {}, {} was {:?}; its mirror has {:?}", number, top_, name, text, found[name]);
+        violations_.add(Oracle::kBackup, "in backup {} of {}, {} was {:?}; its mirror has {:?}",
+                        number, top_, name, text, found[name]);
     ++tally_["backups_restored"];
     CO_TRY(left, co_await restore(number, true));
     if (left.files + left.removed > 0)
-      violations_.add(Oracle::kBackup, "a second mirror of backup {} of {} would write {} files and remove {}", number, top_, left.files, left.removed);
+      violations_.add(Oracle::kBackup,
+                      "a second mirror of backup {} of {} would write {} files and remove {}",
+                      number, top_, left.files, left.removed);
     co_return Result<void>();
   }
 
@@ -215,7 +239,8 @@ class BackupLoad final : public WorkloadRun {
       last = co_await series.play_round(true);
     }
     if (!last && run_.scenario.lasting.empty())
-      run_.violations.add(Oracle::kBackup, "the healed cluster fails a backup or its mirror: {}", last.error());
+      run_.violations.add(Oracle::kBackup, "the healed cluster fails a backup or its mirror: {}",
+                          last.error());
     while (!co_await series.clean_up()) co_await desk.env.sleep(1s);
     ++ended_;
   }
@@ -229,22 +254,27 @@ class BackupLoad final : public WorkloadRun {
 
 void redraw_with_backups(uint64_t seed, Scenario& scenario) {
   const ClusterShape& shape = scenario.cluster;
-  const auto fills = [](const Fault& fault) { return fault.kind == FaultKind::kDiskFull && fault.exempt; };
-  if (seed % 16 != 5 || shape.older_build || shape.version || shape.groups.upgrade_at || shape.groups.names > 0 ||
-      scenario.drill != Drill::kNone || std::ranges::any_of(scenario.faults, fills))
+  const auto fills = [](const Fault& fault) {
+    return fault.kind == FaultKind::kDiskFull && fault.exempt;
+  };
+  if (seed % 16 != 5 || shape.older_build || shape.version || shape.groups.upgrade_at ||
+      shape.groups.names > 0 || scenario.drill != Drill::kNone ||
+      std::ranges::any_of(scenario.faults, fills))
     return;
   scenario.backup_every = 1500ms;
 }
 
 std::vector<Mutant> backup_mutants() {
   const std::vector<Oracle> oracle = {Oracle::kBackup};
-  return {{"M4700", "a manifest is stored before its data", oracle, "backups"},
-          {"M4701", "a prune races a backup: a run goes on without its lock", oracle, "backup_races"},
-          {"M4702", "a backup relies on packs that a paused prune will delete", oracle, "backup_races"},
-          {"M4703", "a file of the same length and time counts as unchanged", oracle, "backups_restored"},
-          {"M4705", "a restored file gets another ETag", oracle, "backups_restored"},
-          {"M4706", "a prune overlooks a pending manifest", oracle, "backup_races"},
-          {"M4707", "a mirror keeps versions that have expired", oracle, "backups_restored"}};
+  return {
+      {"M4700", "a manifest is stored before its data", oracle, "backups"},
+      {"M4701", "a prune races a backup: a run goes on without its lock", oracle, "backup_races"},
+      {"M4702", "a backup relies on packs that a paused prune will delete", oracle, "backup_races"},
+      {"M4703", "a file of the same length and time counts as unchanged", oracle,
+       "backups_restored"},
+      {"M4705", "a restored file gets another ETag", oracle, "backups_restored"},
+      {"M4706", "a prune overlooks a pending manifest", oracle, "backup_races"},
+      {"M4707", "a mirror keeps versions that have expired", oracle, "backups_restored"}};
 }
 
 }  // namespace
