@@ -41,7 +41,7 @@ Task<Result<metadata::Operation>> draw_source_operation(Random& random, nodes::C
   CO_TRY(listing, co_await client.ask_objects<metadata::KeyListing>(
                       metadata::ObjectsQuery{.bucket = {top.substr(1)}, .versions = true}));
   const std::string other = fmt::format("{}/{}", top, draw_source_key(random));
-  if (listing.objects.empty()) co_return metadata::MakeDirectory{other, true};
+  if (listing.objects.empty()) co_return metadata::MakeDirectory{other, true, {}};
   const metadata::ObjectVersion& version = listing.objects[random.below(listing.objects.size())];
   const std::string path = fmt::format("{}/{}", top, version.key);
   const metadata::InodeName inode{version.file, {}, {path}};
@@ -50,7 +50,7 @@ Task<Result<metadata::Operation>> draw_source_operation(Random& random, nodes::C
     case 1: co_return metadata::DeleteObject{{{top.substr(1)}, version.key}};
     case 2: co_return metadata::Remove{other, true, true};
     case 3: co_return metadata::Rename{path.substr(0, top.size() + 2), other};
-    case 4: co_return metadata::MakeDirectory{other, true};
+    case 4: co_return metadata::MakeDirectory{other, true, {}};
     case 5:
       co_return metadata::CreateEntry{
           .path = other, .type = metadata::FileType::kSymlink, .target = "a", .replaces = true};
