@@ -15,4 +15,10 @@ inline constexpr std::string_view kLeaderHeldUp = "a leader is held up before it
 inline constexpr std::string_view kOrderHeldUp = "an order to delete is held up";
 inline constexpr std::string_view kSweeperHeldUp = "a lifecycle's deletion is held up";
 
+// The short windows of tree snapshots.
+inline constexpr std::string_view kCutHeldUp = "a leader is held up before it completes a snapshot";
+inline constexpr std::string_view kOutcomeHeldUp = "a leader is held up before it sends an outcome";
+inline constexpr std::string_view kFreeingHeldUp =
+    "a leader is held up before it frees held blocks";
+
 }  // namespace dogfs

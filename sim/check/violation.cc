@@ -42,6 +42,7 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kTrustedTime: return "trusted_time";
     case Oracle::kMemoryBudget: return "memory_budget";
     case Oracle::kLargeDisks: return "large_disks";
+    case Oracle::kTreeSnapshot: return "tree_snapshot";
     case Oracle::kRights: return "rights";
     case Oracle::kLockout: return "lockout";
     case Oracle::kLiveness: return "liveness";
@@ -95,6 +96,7 @@ std::string_view broken_promise(Oracle oracle) {
     case Oracle::kTrustedTime: return "a wrong clock changed when a file expires";
     case Oracle::kMemoryBudget: return "a metadata server did not keep to its budget of memory";
     case Oracle::kLargeDisks: return "a chunk server's layout or start would fail on a large disk";
+    case Oracle::kTreeSnapshot: return "a snapshot did not show the files of its moment";
     case Oracle::kRights: return "somebody acted without the right";
     case Oracle::kLockout: return "somebody with the right stayed locked out";
     case Oracle::kLiveness: return "the cluster did not make progress in time";

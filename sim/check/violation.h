@@ -32,6 +32,7 @@ enum class Oracle : uint8_t {
   kPosixModel,           // the answers of mounts agree with the model of POSIX
   kFileRules,            // the rules of a directory hold for every interface
   kExactlyOnce,          // no request applied twice, no refused one applied
+  kTreeSnapshot,         // a tree snapshot shows one moment, for as long as it exists
   kDurability,           // what was acknowledged is there
   kWrongBytes,           // a read returned what nobody wrote
   kSecrecy,              // no disk holds a key, or plain bytes of an encrypted file

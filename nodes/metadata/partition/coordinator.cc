@@ -4,6 +4,7 @@
 
 #include "core/base/backoff.h"
 #include "core/base/mutation.h"
+#include "core/env/hold_up.h"
 #include "core/env/nursery.h"
 #include "core/namespace/execution.h"
 #include "core/namespace/partition/read_ahead.h"
@@ -330,6 +331,8 @@ Task<> Coordinator::install(TransactionId transaction) {
 }
 
 Task<> Coordinator::install_in(TransactionId transaction, metadata::Outcome outcome, bool& all) {
+  while (group_.state().tables().snapshots().any() && env_.buggify(kOutcomeHeldUp))
+    co_await env_.sleep(kHoldUpStep);
   const GroupId group = outcome.group;
   const auto done =
       co_await directory_.ask(group,

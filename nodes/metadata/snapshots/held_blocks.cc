@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/env/hold_up.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::nodes {
@@ -78,6 +79,7 @@ Task<Result<void>> HeldBlocks::free_unnamed(std::vector<metadata::HeldBlock> bat
     }
     std::erase_if(batch, [&](const auto& held) { return named.contains(held.block); });
   }
+  while (!batch.empty() && env_.buggify(kFreeingHeldUp)) co_await env_.sleep(kHoldUpStep);
   if (!batch.empty() && in_term())
     CO_TRY_VOID(co_await group_.propose(metadata::FreeHeldBlocks{std::move(batch)}));
   co_return Result<void>();

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/env/hold_up.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/metadata/snapshots/snapshot_calls.h"
@@ -69,6 +70,7 @@ Task<Result<void>> SnapshotTaker::cut(metadata::CreateTreeSnapshot wanted, Propo
     if (!done) co_return fail(std::move(done).error());
     made = *done;
   }
+  while (env_.buggify(kCutHeldUp)) co_await env_.sleep(kHoldUpStep);
   co_await propose(made);
   co_return Result<void>();
 }

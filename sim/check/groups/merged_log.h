@@ -18,6 +18,7 @@
 #include "sim/check/groups/outcome_watch.h"
 #include "sim/check/groups/request_watch.h"
 #include "sim/check/raft/shadow_replica.h"
+#include "sim/check/snapshots/snapshot_watch.h"
 #include "sim/check/storage/spread_watch.h"
 
 namespace dogfs::sim {
@@ -51,6 +52,7 @@ class MergedLog {
   const metadata::StateMachine& state() const;
   // The rows of each group, which cost no join.
   std::vector<const metadata::Tables*> tables() const;
+  const SnapshotWatch& snapshots() const { return snapshots_; }
   LogIndex applied() const { return applied_; }
   // kCorrupt if the groups disagree, or if a group miscounts the results of its sessions.
   Result<> check_groups() const;
@@ -87,6 +89,7 @@ class MergedLog {
   RequestWatch requests_;
   OutcomeWatch outcomes_;
   SpreadWatch spread_;
+  SnapshotWatch snapshots_{violations_};
   LogIndex applied_;      // a merged index
   bool stopped_ = false;  // at a violation
   mutable metadata::StateMachine joined_;

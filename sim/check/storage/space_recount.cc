@@ -111,6 +111,12 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     const uint64_t bytes = bytes_on_servers(block.shards, block.length, block.policy.data_shards());
     recount.garbage_bytes += former_bytes(block);
     const auto used = in_use.find(id);
+    if (used == in_use.end() && block.held_since != 0) {
+      recount.placed_bytes += bytes;
+      recount.block_bytes += block.length;
+      recount.pack_bytes += block.pack ? block.length : 0;
+      continue;
+    }
     if (used == in_use.end()) {
       recount.garbage_bytes += bytes;
       continue;

@@ -382,12 +382,13 @@ struct Scenario {
   std::vector<Fault> lasting;  // come when the others end, and stay: the rest must do without
   // How often, about, an operator moves leadership or a member; 0: never.
   Duration operator_every{};
-  Duration drain_every{};    // likewise, has a chunk server emptied, or thinks better of it
-  Duration status_every{};   // likewise, asks the status or ok-to-stop, and is judged
-  Duration inline_every{};   // likewise, changes the inline size
-  Duration backup_every{};   // the pause between two backups of a tree; 0: there are none
-  Duration convert_every{};  // likewise, converts a tree to another storage policy
-  Duration restore_every{};  // likewise, restores a tree snapshot
+  Duration drain_every{};          // likewise, has a chunk server emptied, or thinks better of it
+  Duration status_every{};         // likewise, asks the status or ok-to-stop, and is judged
+  Duration inline_every{};         // likewise, changes the inline size
+  Duration backup_every{};         // the pause between two backups of a tree; 0: there are none
+  Duration convert_every{};        // likewise, converts a tree to another storage policy
+  Duration tree_snapshot_every{};  // likewise, takes and reads tree snapshots
+  Duration restore_every{};        // likewise, restores a tree snapshot
   Drill drill = Drill::kNone;
   std::vector<std::string> catches;  // the planted bugs that it is meant to find
   Duration faults_until = 40s;       // then everything heals

@@ -382,6 +382,7 @@ Examples<Operation> operation_examples() {
   std::ranges::move(group_operation_examples(), std::back_inserter(out));
   std::ranges::move(mount_operation_examples(), std::back_inserter(out));
   std::ranges::move(schedule_operation_examples(), std::back_inserter(out));
+  std::ranges::move(tree_snapshot_operation_examples(), std::back_inserter(out));
   std::ranges::move(image_operation_examples(), std::back_inserter(out));
   std::ranges::move(rewriting_operation_examples(), std::back_inserter(out));
   return out;
@@ -460,6 +461,7 @@ Examples<Query> query_examples() {
   std::ranges::move(object_query_examples(), std::back_inserter(out));
   std::ranges::move(encryption_query_examples(), std::back_inserter(out));
   std::ranges::move(mount_query_examples(), std::back_inserter(out));
+  std::ranges::move(tree_snapshot_query_examples(), std::back_inserter(out));
   out.emplace_back("schedules", SchedulesQuery{});
   out.emplace_back("image", ImageQuery{"/path", 1});
   out.emplace_back("list.verbatim", ListQuery{.path = "/path", .verbatim = true});
@@ -497,6 +499,7 @@ Examples<Answer> answer_examples() {
   std::ranges::move(group_answer_examples(), std::back_inserter(out));
   std::ranges::move(mount_answer_examples(), std::back_inserter(out));
   std::ranges::move(schedule_answer_examples(), std::back_inserter(out));
+  std::ranges::move(tree_snapshot_answer_examples(), std::back_inserter(out));
   std::ranges::move(image_answer_examples(), std::back_inserter(out));
   std::ranges::move(rewriting_answer_examples(), std::back_inserter(out));
   return out;

@@ -44,6 +44,10 @@ Examples<metadata::Answer> rewriting_answer_examples();
 // In schedule_examples.cc.
 Examples<metadata::Operation> schedule_operation_examples();
 Examples<metadata::Answer> schedule_answer_examples();
+// In tree_snapshot_examples.cc.
+Examples<metadata::Operation> tree_snapshot_operation_examples();
+Examples<metadata::Query> tree_snapshot_query_examples();
+Examples<metadata::Answer> tree_snapshot_answer_examples();
 // In image_examples.cc.
 Examples<metadata::Operation> image_operation_examples();
 Examples<metadata::Answer> image_answer_examples();

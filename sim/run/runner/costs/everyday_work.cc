@@ -6,6 +6,7 @@
 
 #include "core/env/nursery.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "sim/run/workloads/objects/object_calls.h"
 
 namespace dogfs::sim {
@@ -240,6 +241,26 @@ WorkDone create_bucket(Workbench bench, uint32_t i) {
   return done(change_object(bench.client, metadata::CreateBucket{numbered("new", i), {}}));
 }
 
+// --- Tree snapshots. The cluster is idle, so they get the numbers from 1 on. ---
+
+WorkDone create_snapshot(Workbench bench, uint32_t i) {
+  return done(nodes::create_tree_snapshot(bench.client, {"/", numbered("snapshot", i)}));
+}
+
+template <EverydayOperation::Run kRead>
+WorkDone at_snapshot(Workbench bench, uint32_t i) {
+  const auto past = bench.client.at_snapshot(1);
+  co_return co_await kRead({bench.env, *past, bench.scale}, i);
+}
+
+WorkDone overwrite(Workbench bench, uint32_t i) {
+  return put_file(bench, "/flat/" + key(i), 0, false);
+}
+
+WorkDone delete_snapshot(Workbench bench, uint32_t i) {
+  return done(nodes::delete_tree_snapshot(bench.client, i + 1));
+}
+
 // Packs come last: their blocks are sealed and converted some time later.
 constexpr EverydayOperation kOperations[] = {
     {"flat-page", flat_page},
@@ -257,6 +278,13 @@ constexpr EverydayOperation kOperations[] = {
     {"stat", stat_file, kWrites},
     {"get", get_file, kWrites},
     {"versioned-get", versioned_get, kWrites},
+    {"snapshot-create", create_snapshot, 2},
+    {"snapshot-put", overwrite},
+    {"snapshot-flat-page", at_snapshot<flat_page>, 2},
+    {"snapshot-folders", at_snapshot<page_of_folders>, 2},
+    {"snapshot-one-folder", at_snapshot<one_folder>},
+    {"snapshot-get", at_snapshot<get_file>},
+    {"snapshot-delete", delete_snapshot, 2},
     {"put", put, kWrites},
     {"put-in-folder", put_in_folder, kWrites},
     {"older-put", older_put, kWrites},

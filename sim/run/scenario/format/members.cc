@@ -239,6 +239,7 @@ void course_members(Fields field, Scenario& scenario) {
   field("inline_every", scenario.inline_every);
   field("backup_every", scenario.backup_every);
   field("convert_every", scenario.convert_every);
+  field("tree_snapshot_every", scenario.tree_snapshot_every);
   field("restore_every", scenario.restore_every);
   field.choice("drill", scenario.drill, kDrills);
   field("faults_until", scenario.faults_until);

@@ -4,6 +4,7 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/gateway/auth/users.h"
 #include "sim/run/cluster/users.h"
 #include "sim/run/workloads/trust/intruder.h"
@@ -167,9 +168,21 @@ Task<> changed_bucket_policy(Intruder& intruder) {
       place->name);
   if (!co_await put_text(intruder.root(), file, "woof") || !co_await set_policy(policy)) co_return;
   nodes::Client& client = intruder.client_as(place->worker);
-  if (co_await may(intruder, "get by a bucket policy", get_text(client, file)) &&
-      co_await set_policy({}))
+  if (!co_await may(intruder, "get by a bucket policy", get_text(client, file))) co_return;
+  std::unique_ptr<nodes::Client> past;
+  if (intruder.random().chance(1, 3))
+    if (const auto made =
+            co_await nodes::create_tree_snapshot(intruder.root(), {'/' + place->name, "lent"}))
+      past = client.at_snapshot(made->number);
+  if (past) (void)co_await may(intruder, "get of a snapshot", get_text(*past, file));
+  if (co_await set_policy({})) {
     co_await must_not(intruder, "withdrawn_right", "get", get_text(client, file));
+    if (past) co_await must_not(intruder, "right_of_then", "get", get_text(*past, file));
+  }
+  if (!past) co_return;
+  co_await must_not(intruder, "user_without_right", "snapshot delete",
+                    nodes::delete_tree_snapshot(client, past->snapshot()));
+  (void)co_await nodes::delete_tree_snapshot(intruder.root(), past->snapshot());
 }
 
 Task<> move_into_vault(nodes::Client& client, Workplace place) {

@@ -1,0 +1,123 @@
+#include "sim/check/snapshots/snapshot_watch.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "core/namespace/partition/join.h"
+#include "core/namespace/snapshots/fetched_rows.h"
+#include "core/namespace/store/tables.h"
+
+namespace dogfs::sim {
+namespace {
+
+// Walks the tree of one snapshot's moment.
+class SnapshotRowCheck {
+ public:
+  SnapshotRowCheck(const SnapshotWatch::Groups& groups, const metadata::TreeSnapshot& record,
+                   const metadata::Tables& then, Violations& violations)
+      : groups_(groups), record_(record), then_(then), violations_(violations) {}
+
+  void directory(InodeId id, const std::string& path) {
+    compare(metadata::key::directory(id), slot_of(id), path);
+    compare(metadata::key::times(id), slot_of(id), path);
+    const auto mark = last_mark(owner(slot_of(id)).rows(), id);
+    const metadata::KeyInterval keys = metadata::key::all_of(id.value, metadata::Tag::kDentry);
+    std::multiset<std::pair<std::string, std::string>> found, expected;
+    for (const metadata::Tables* group : groups_)
+      for (metadata::SnapshotNameCursor at(*group, record_.number, keys, mark ? &*mark : nullptr);
+           at.valid(); at.next())
+        if (!at.value().empty()) found.emplace(at.key(), at.value());
+    for (auto at = then_.rows().seek(keys.begin); at.valid() && at.key() < keys.end; at.next())
+      expected.emplace(at.key(), at.value());
+    if (found != expected) wrong(path, "has other names");
+    for (const auto& [key, value] : expected) {
+      const metadata::DentryRow entry = *metadata::decode_dentry(value, id);
+      const std::string below = path + '/' + key.substr(keys.begin.size());
+      if (entry.kind == metadata::EntryKind::kFile)
+        file(entry.file(), below);
+      else if (entry.id != then_.packs())
+        directory(entry.id, below);
+    }
+  }
+
+ private:
+  const metadata::Tables& owner(Slot slot) const {
+    return **std::ranges::find_if(groups_, [slot](auto* group) { return group->owns_slot(slot); });
+  }
+
+  void wrong(const std::string& path, std::string_view fault) {
+    violations_.add(Oracle::kTreeSnapshot, "in snapshot {} of {}, {:?} {} than at its moment",
+                    record_.number, record_.path, path, fault);
+  }
+
+  void compare(const std::string& key, Slot slot, const std::string& path) {
+    if (owner(slot).row_at(record_.number, key).value != then_.rows().find(key).value_or(""))
+      wrong(path, "has another row");
+  }
+
+  void file(metadata::FileHandle handle, const std::string& path) {
+    compare(metadata::key::file(handle), slot_of(handle.file), path);
+    const metadata::FileRow row = then_.file(handle).value_or(metadata::FileRow());
+    if (row.posix.link) file(row.posix.link->file, path);
+    for (const metadata::FileHandle span : row.spans()) file(span, path);
+    for (const metadata::Extent& extent : row.extents) {
+      const auto block = owner(slot_of(extent.block)).block(extent.block);
+      if (extent.length > 0 && (!block || block->is_garbage()))
+        violations_.add(Oracle::kDurability, "block {} of {:?} in snapshot {} was freed",
+                        extent.block, path, record_.number);
+    }
+  }
+
+  const SnapshotWatch::Groups& groups_;
+  const metadata::TreeSnapshot& record_;
+  const metadata::Tables& then_;
+  Violations& violations_;
+};
+
+}  // namespace
+
+bool SnapshotWatch::is_about_snapshots(const metadata::Operation& operation) {
+  return std::holds_alternative<metadata::CreateTreeSnapshot>(operation) ||
+         std::holds_alternative<metadata::DeleteTreeSnapshot>(operation) ||
+         std::holds_alternative<metadata::StepTreeSnapshots>(operation);
+}
+
+void SnapshotWatch::follow(const Groups& groups) {
+  const auto& records = groups.front()->snapshots().records;
+  std::erase_if(moments_, [&](const auto& moment) { return !records.contains(moment.first); });
+  size_t complete = 0;
+  for (const auto& [number, record] : records) {
+    const auto has_begun = [&](auto* group) { return group->snapshots().records.contains(number); };
+    const bool all_have_begun = std::ranges::all_of(groups, has_begun);
+    if (all_have_begun && !moments_.contains(number))
+      moments_[number] =
+          std::make_shared<metadata::StateMachine>(metadata::join_groups(groups), LogIndex(1));
+    if (record.directory && !all_have_begun)
+      violations_.add(Oracle::kTreeSnapshot, "snapshot {} is complete, and a group lacks it",
+                      number);
+    complete += record.directory ? 1 : 0;
+  }
+  if (std::exchange(complete_, complete) != complete) check(groups);
+}
+
+void SnapshotWatch::check(const Groups& groups) const {
+  for (const auto& [number, record] : groups.front()->snapshots().records) {
+    const auto then = moment(number);
+    if (!record.directory || !then) continue;
+    if (const auto top = then->stat(record.path); top && top->id == record.directory)
+      SnapshotRowCheck(groups, record, then->tables(), violations_).directory(top->id, ".");
+    else
+      violations_.add(Oracle::kTreeSnapshot, "snapshot {} is not of {}", number, record.path);
+  }
+}
+
+std::shared_ptr<const metadata::StateMachine> SnapshotWatch::moment(
+    metadata::SnapshotNumber number) const {
+  const auto found = moments_.find(number);
+  return found != moments_.end() ? found->second : nullptr;
+}
+
+}  // namespace dogfs::sim

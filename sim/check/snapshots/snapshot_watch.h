@@ -1,0 +1,34 @@
+#pragma once
+// SnapshotWatch: the oracle of tree snapshots in the merged log. When the last group begins a
+// snapshot, the watch copies the whole namespace, with all decided transactions. That moment lies
+// between the call and its answer. From then on the groups must give exactly those rows, and keep
+// their blocks. Pure; owned by the MergedLog.
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "core/namespace/state_machine.h"
+#include "sim/check/violation.h"
+
+namespace dogfs::sim {
+
+class SnapshotWatch {
+ public:
+  using Groups = std::vector<const metadata::Tables*>;  // sorted
+  explicit SnapshotWatch(Violations& violations) : violations_(violations) {}
+
+  static bool is_about_snapshots(const metadata::Operation& operation);
+  // After each such entry. All snapshots are checked whenever one is created or deleted.
+  void follow(const Groups& groups);
+  void check(const Groups& groups) const;
+  // An ordinary state that was the present at the snapshot's moment. Null: there is no snapshot.
+  std::shared_ptr<const metadata::StateMachine> moment(metadata::SnapshotNumber number) const;
+
+ private:
+  Violations& violations_;
+  std::map<metadata::SnapshotNumber, std::shared_ptr<const metadata::StateMachine>> moments_;
+  size_t complete_ = 0;
+};
+
+}  // namespace dogfs::sim

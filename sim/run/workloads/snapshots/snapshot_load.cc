@@ -1,0 +1,376 @@
+// The operator who takes, reads, compares and deletes tree snapshots while faults come (README.md).
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/env/hold_up.h"
+#include "core/env/nursery.h"
+#include "core/namespace/store/tables.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
+#include "nodes/transport/appender.h"
+#include "nodes/transport/session.h"
+#include "sim/check/groups/exported_names.h"
+#include "sim/check/s3/object_paths.h"
+#include "sim/run/cluster/census_taker.h"
+#include "sim/run/cluster/cluster.h"
+#include "sim/run/workloads/snapshots/snapshot_reads.h"
+#include "sim/run/workloads/workload.h"
+#include "sim/world/host.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr size_t kTreeSnapshotsKept = 3;
+constexpr std::string_view kTreeSnapshotStem = "drawn";
+// Longer than a turn of the loops that prune and free.
+constexpr Duration kSnapshotHoldUp = 1300ms;
+
+struct ExportWithSnapshot final : nodes::RowSink {
+  Task<Result<void>> take(metadata::BeginImport, std::vector<metadata::ImportedRow> part) override {
+    rows.insert(rows.end(), part.begin(), part.end());
+    co_return Result<void>();
+  }
+  std::vector<metadata::ImportedRow> rows;
+};
+
+class SnapshotLoad final : public WorkloadRun {
+ public:
+  explicit SnapshotLoad(const RunContext& run)
+      : run_(run), random_(run.machines.random("tree snapshots", 0)) {}
+
+  void start() override {
+    open_desk(run_.machines, "snapshots", [this](Desk desk) { return work(desk); });
+  }
+  void faults_end() override { healed_ = true; }
+  void stop() override { stopping_ = true; }
+  bool ended() const override { return ended_; }
+  void verify() override { verifying_ = true; }
+  bool verified() override { return verified_; }
+  void count(Tally& tally) const override {
+    for (const auto& [name, value] : tally_) tally[name] = value;
+  }
+
+ private:
+  using Step = Task<Result<void>>;
+
+  const MergedLog& log() const { return run_.simulation->census.log(); }
+
+  Task<> work(Desk desk) {
+    for (; !stopping_; co_await desk.env.sleep(run_.scenario.tree_snapshot_every))
+      if (const auto done = co_await round(desk); !done)
+        desk.env.log().info("a round of snapshots ends early: {}", done.error());
+    ended_ = true;
+    // The other workloads wait for repairs meanwhile, also for those of held blocks.
+    while (!verifying_) co_await desk.env.sleep(500ms);
+    while (!co_await read_all(desk)) co_await desk.env.sleep(1s);
+    // The leader takes one snapshot at a time, so none is in flight after this one.
+    while (!co_await take(desk, "/")) co_await desk.env.sleep(1s);
+    while (!co_await delete_all(desk)) co_await desk.env.sleep(1s);
+    co_await await_space(desk);
+    verified_ = true;
+  }
+
+  Step round(Desk desk) {
+    for (int i = 0; i < 4 && !stopping_; ++i) (void)co_await change(desk);
+    const uint64_t choice = random_.below(8);
+    if (choice == 0) CO_TRY_VOID(co_await copy_while_freed(desk));
+    if (choice == 1) CO_TRY_VOID(co_await cut_moved_file(desk));
+    if (choice == 2) CO_TRY_VOID(co_await take_beside_appends(desk));
+    if (choice == 3 && random_.chance(1, 2)) CO_TRY_VOID(co_await export_all(desk));
+    if (choice >= 3) CO_TRY_VOID(co_await take_beside_changes(desk));
+    if (kept_.empty() || stopping_) co_return Result<void>();
+    for (int i = 0; i < 3; ++i, ++tally_["snapshot_reads"])
+      CO_TRY_VOID(co_await read_in_snapshot(desk, any_kept(), run_.violations));
+    CO_TRY_VOID(co_await judge_snapshot_diff(desk, any_kept(), kept_.back(), run_.violations));
+    CO_TRY_VOID(co_await copy_out(desk));
+    while (kept_.size() > kTreeSnapshotsKept)
+      CO_TRY_VOID(co_await forget(desk, random_.below(kept_.size())));
+    co_return Result<void>();
+  }
+
+  // --- Changes of its own tree ---
+
+  std::string any_directory() {
+    static constexpr const char* kDirectories[] = {"", "/in", "/in", "/in/sub", "/out", "/out/sub"};
+    return top_ + kDirectories[random_.below(std::size(kDirectories))];
+  }
+  std::string any_file() { return any_directory() + (random_.chance(1, 2) ? "/a" : "/b"); }
+  std::string new_name() { return fmt::format("{}/n{}", top_, ++names_); }
+  KeptSnapshot any_kept() { return kept_[random_.below(kept_.size())]; }
+
+  Step put(Desk desk, std::string path, bool pack) {
+    const std::string fill(1, static_cast<char>('a' + random_.below(26)));
+    nodes::MemorySource bytes(std::string(random_.between(100, 6000), fill.front()));
+    const metadata::Label label{metadata::LabelKind::kXattr, std::string(kFillLabel), fill};
+    CO_TRY_VOID(co_await desk.client.make_directory(path.substr(0, path.rfind('/')), true, {}));
+    CO_TRY_VOID(co_await desk.client.put(
+        path, bytes, {.attributes = {.labels = {label}}, .pack = pack, .in_blocks = !pack}));
+    co_return Result<void>();
+  }
+
+  Step change(Desk desk) {
+    const std::string path = any_file();
+    std::vector<metadata::Operation> changes{
+        metadata::Rename{path, any_file()},
+        metadata::Copy{.from = path, .to = any_file()},
+        metadata::Truncate{path, random_.below(2) * 50},
+        metadata::SetAttributes{.path = path, .mode = static_cast<uint16_t>(random_.below(0777))},
+        metadata::Remove{path, false, true},
+        metadata::Rename{top_ + "/in/sub", top_ + "/out/sub"},
+        metadata::Remove{top_ + (random_.chance(1, 2) ? "/in/sub" : "/out/sub"), true, true}};
+    if (run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0)
+      changes.insert(changes.end(), 3,
+                     metadata::RestoreEntry{.path = top_ + "/in/link",
+                                            .step = metadata::RestoreStep::kLink,
+                                            .linked_path = path});
+    const auto done =
+        co_await desk.client.put_parts().session.execute(changes[random_.below(changes.size())]);
+    if (done || !done.error().is(Code::kNotFound)) co_return Result<void>();
+    co_return co_await put(desk, path, random_.chance(1, 3));
+  }
+
+  // In a striped directory each rename is a transaction, which a snapshot must not tear.
+  Task<> keep_renaming(Desk desk) {
+    for (int i = 0; i < 12 && taking_; ++i) {
+      const std::string next = new_name();
+      if (!co_await desk.client.rename(metadata::Rename{std::exchange(token_, next), next}))
+        (void)co_await put(desk, next, true);
+    }
+    if (!stopping_) (void)co_await change(desk);
+  }
+
+  Task<> keep_appending(Env& env, nodes::Appender& file) {
+    for (Duration pause = 1ms; taking_ && co_await file.append(Buffer::copy("r")); pause += 10ms)
+      co_await env.sleep(pause);
+  }
+
+  void hold_up_leaders(std::string_view point, Duration time) {
+    for (Host* host : run_.simulation->cluster.metadata())
+      if (!healed_) host->hold_up(point, run_.machines.now() + time);
+  }
+
+  // --- Snapshots ---
+
+  Step take(Desk desk, std::string path) {
+    const metadata::SnapshotNumber begun = log().tables().front()->snapshots().highest;
+    CO_TRY(made, co_await nodes::create_tree_snapshot(
+                     desk.client, {path, fmt::format("{}-{}", kTreeSnapshotStem, ++names_)}));
+    unsealed_files_ = made.unsealed_files;
+    if (made.number <= begun)
+      run_.violations.add(Oracle::kTreeSnapshot, "snapshot {} is older than its call", made.number);
+    auto then = log().snapshots().moment(made.number);
+    if (!then) co_return fail(Code::kUnavailable, "the merged log has not come so far");
+    kept_.push_back({made.number, std::move(path), std::move(then)});
+    ++tally_["tree_snapshots"];
+    tally_["tree_snapshots_of_groups"] += log().partitioned() ? 1 : 0;
+    tally_["tree_snapshots_with_links"] += kept_.back().then->stat(top_ + "/in/link") ? 1 : 0;
+    co_return Result<void>();
+  }
+
+  Task<> take_into(Desk desk, std::string path, Result<void>& outcome) {
+    co_await desk.env.sleep(1ms * static_cast<int>(random_.below(10)));
+    outcome = co_await take(desk, std::move(path));
+    taking_ = false;
+  }
+
+  Step take_beside(Desk desk, std::string path, Task<> other) {
+    Result<void> outcome;
+    taking_ = true;
+    co_await nursery(desk.env, [&](Nursery& both) {
+      both.spawn(std::move(other));
+      both.spawn(take_into(desk, path, outcome));
+      return both.join();
+    });
+    co_return outcome;
+  }
+
+  Step take_beside_changes(Desk desk) {
+    if (random_.chance(1, 4)) hold_up_leaders(kCutHeldUp, kSnapshotHoldUp);
+    if (random_.chance(1, 3)) hold_up_leaders(kOutcomeHeldUp, 150ms);
+    const std::string paths[] = {"/", top_, top_ + "/in", top_ + "/in"};
+    return take_beside(desk, paths[random_.below(std::size(paths))], keep_renaming(desk));
+  }
+
+  Step take_beside_appends(Desk desk) {
+    const std::string path = top_ + "/log";
+    CO_TRY(file,
+           co_await desk.client.open_append(
+               path, {.attributes = {.labels = {{.name = std::string(kFillLabel), .value = "r"}}},
+                      .limit = 5s}));
+    CO_TRY(offset, co_await file->append(Buffer::copy("r")));
+    CO_TRY_VOID(co_await take_beside(desk, top_, keep_appending(desk.env, *file)));
+    CO_TRY(then, kept_.back().then->stat(path));
+    if (then.length <= offset && unsealed_files_ == 0)
+      run_.violations.add(Oracle::kTreeSnapshot, "a snapshot lacks a record from before its call");
+    ++tally_["tree_snapshots_of_appends"];
+    const auto past = desk.client.at_snapshot(kept_.back().number);
+    CO_TRY_VOID(co_await judge_filled_file(*past, path, then, run_.violations));
+    co_return co_await desk.client.close_appends(file->file());
+  }
+
+  Step export_all(Desk desk) {
+    ExportWithSnapshot exported;
+    CO_TRY_VOID(co_await desk.client.export_namespace(exported, std::string(kTreeSnapshotStem)));
+    check_exported_names(exported.rows, run_.violations);
+    co_return Result<void>();
+  }
+
+  // The block's group decides the cut, and only the file's group will have its old row.
+  Step cut_moved_file(Desk desk) {
+    const std::string first = new_name(), second = new_name();
+    CO_TRY_VOID(co_await put(desk, first, false));
+    CO_TRY_VOID(co_await desk.client.copy(first, second, true));
+    CO_TRY_VOID(co_await desk.client.remove(first, false, true));
+    CO_TRY_VOID(co_await take(desk, top_));
+    CO_TRY_VOID(co_await desk.client.rename(metadata::Rename{second, first}));
+    hold_up_leaders(kOutcomeHeldUp, kSnapshotHoldUp);
+    CO_TRY_VOID(co_await desk.client.truncate(first, 0));
+    co_return Result<void>();
+  }
+
+  // The copy has read its file, and arrives when the leader is about to free the blocks.
+  Step copy_while_freed(Desk desk) {
+    const std::string path = new_name();
+    CO_TRY_VOID(co_await put(desk, path, false));
+    CO_TRY_VOID(co_await take(desk, top_));
+    const auto past = desk.client.at_snapshot(kept_.back().number);
+    CO_TRY(part, co_await past->put_parts().session.query_for<metadata::SnapshotFilePart>(
+                     metadata::SnapshotFileQuery{path}));
+    CO_TRY_VOID(co_await forget(desk, kept_.size() - 1));
+    co_await desk.env.sleep(kSnapshotHoldUp);
+    hold_up_leaders(kFreeingHeldUp, 2 * kSnapshotHoldUp);
+    CO_TRY_VOID(co_await desk.client.truncate(path, 0));
+    co_await desk.env.sleep(kSnapshotHoldUp);
+    CO_TRY_VOID(co_await desk.client.put_parts().session.execute(
+        metadata::CopyFromSnapshot{.path = path, .part = part.value}));
+    ++tally_["late_snapshot_copies"];
+    co_return Result<void>();
+  }
+
+  Step copy_out(Desk desk) {
+    const KeptSnapshot kept = any_kept();
+    const std::string from = any_file(), to = new_name();
+    const auto then = kept.then->stat(from);
+    if (!then || !metadata::is_at_or_below(from, kept.path)) co_return Result<void>();
+    CO_TRY_VOID(co_await nodes::copy_from_snapshot(
+        desk.client, {.snapshot = kept.number, .from = from, .to = to}));
+    co_return co_await judge_filled_file(desk.client, to, *then, run_.violations);
+  }
+
+  Step forget(Desk desk, size_t index) {
+    log().snapshots().check(log().tables());
+    const metadata::SnapshotNumber number = kept_[index].number;
+    kept_.erase(kept_.begin() + static_cast<ptrdiff_t>(index));
+    CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, number));
+    co_return Result<void>();
+  }
+
+  // --- The end ---
+
+  Step read_all(Desk desk) {
+    for (const KeptSnapshot& kept : kept_)
+      for (int i = 0; i < 4; ++i)
+        CO_TRY_VOID(co_await read_in_snapshot(desk, kept, run_.violations));
+    co_return Result<void>();
+  }
+
+  // Also those that other workloads have left.
+  static Step delete_all(Desk desk) {
+    CO_TRY(all, co_await nodes::list_tree_snapshots(desk.client));
+    for (const metadata::TreeSnapshot& snapshot : all)
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot.number));
+    co_return Result<void>();
+  }
+
+  Task<> await_space(Desk desk) {
+    for (const Instant end = desk.env.now() + 30s;; co_await desk.env.sleep(500ms)) {
+      uint64_t rows = 0, bytes = 0;
+      for (const metadata::Tables* group : log().tables()) {
+        rows += group->counters().old_rows + group->snapshots().records.size();
+        bytes += group->counters().held_bytes;
+      }
+      if (rows + bytes == 0) co_return;
+      if (desk.env.now() < end) continue;
+      co_return run_.violations.add(Oracle::kSpace,
+                                    "{} rows and {} held bytes are left after the last snapshot",
+                                    rows, bytes);
+    }
+  }
+
+  const RunContext& run_;
+  Random random_;
+  const std::string top_{model::kSnapshotsDirectory};
+  std::string token_ = top_ + "/n0";
+  std::vector<KeptSnapshot> kept_;
+  uint64_t names_ = 0;
+  uint32_t unsealed_files_ = 0;  // of the last snapshot
+  Tally tally_;
+  bool taking_ = false;
+  bool healed_ = false;
+  bool stopping_ = false;
+  bool ended_ = false;
+  bool verifying_ = false;
+  bool verified_ = false;
+};
+
+void redraw_with_tree_snapshots(uint64_t seed, Scenario& scenario) {
+  Random random = Random(seed).fork("tree snapshots");
+  const ClusterShape& shape = scenario.cluster;
+  if (shape.older_build || shape.version || shape.groups.upgrade_at || shape.groups.names > 0)
+    return;
+  const bool has_more_to_tear = shape.groups.count > 1 || scenario.mounts.clients > 0;
+  if (random.chance(1, has_more_to_tear ? 4 : 12))
+    scenario.tree_snapshot_every = 1ms * static_cast<int>(random.between(1500, 4000));
+}
+
+std::vector<Mutant> tree_snapshot_mutants() {
+  const std::vector<Oracle> torn{Oracle::kTreeSnapshot};
+  const std::vector<Oracle> freed{Oracle::kDurability, Oracle::kInvariants, Oracle::kCrash};
+  constexpr const char* kAny = "tree_snapshots";
+  constexpr const char* kOfGroups = "tree_snapshots_of_groups";
+  return {
+      {"M4500", "the cut of a snapshot ignores changes", torn, kOfGroups},
+      {"M4501", "the cut of a snapshot ignores locks", torn, kOfGroups},
+      {"M4502", "the outcome of a transaction saves no old row", torn, kOfGroups},
+      {"M4503", "a new name saves no absence", torn, kAny},
+      {"M4504", "a split leaves old rows behind", torn, kOfGroups},
+      {"M4505", "pruning follows the parents of today", torn, kAny},
+      {"M4506", "pruning ignores hard links", torn, "tree_snapshots_with_links"},
+      {"M4507", "pruning ignores a snapshot that is being taken", torn, kOfGroups},
+      {"M4508", "only a held block's own group is asked for it", freed, kOfGroups},
+      {"M4509", "a group answers for held blocks before its outcomes arrive", freed, kOfGroups},
+      {"M4510", "freeing ignores a copy out of a snapshot", freed, "late_snapshot_copies"},
+      {"M4511",
+       "repair skips held blocks",
+       {Oracle::kRedundancy, Oracle::kStatus, Oracle::kLiveness},
+       kAny},
+      {"M4512", "an open append block grows in a snapshot", torn, "tree_snapshots_of_appends"},
+      {"M4513",
+       "an old bucket policy grants access to a snapshot",
+       {Oracle::kRights},
+       "denied.right_of_then"},
+      {"M4514", "a diff misses changes in place", torn, kAny},
+      {"M4515", "old rows outlive their snapshots", {Oracle::kSpace}, kAny},
+  };
+}
+
+}  // namespace
+
+WorkloadKind tree_snapshot_workload() {
+  return {.name = "the tree snapshots",
+          .is_in = [](const Scenario& scenario) { return scenario.tree_snapshot_every > 0s; },
+          .make = make_workload<SnapshotLoad>,
+          .verifies = "the snapshots were read and deleted",
+          .redraw = redraw_with_tree_snapshots,
+          .floors = {{"tree_snapshots", 200},
+                     {"tree_snapshots_of_groups", 100},
+                     {"snapshot_reads", 400}},
+          .mutants = {tree_snapshot_mutants()}};
+}
+
+}  // namespace dogfs::sim

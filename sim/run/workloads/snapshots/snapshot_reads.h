@@ -1,0 +1,34 @@
+#pragma once
+// Reads of a tree snapshot by a client, each compared with the state of the snapshot's moment
+// (sim/check/snapshots/snapshot_watch.h). An error ends a read without a verdict, unless it denies
+// that something was there.
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "core/namespace/state_machine.h"
+#include "sim/check/violation.h"
+#include "sim/run/cluster/desk.h"
+
+namespace dogfs::sim {
+
+// All bytes of a file with this extended attribute are its first character.
+inline constexpr std::string_view kFillLabel = "fill";
+
+struct KeptSnapshot {
+  metadata::SnapshotNumber number = 0;
+  std::string path;
+  std::shared_ptr<const metadata::StateMachine> then;
+};
+
+// Of an entry that is drawn: its attributes; its blocks and bytes, or its names and keys.
+Task<Result<void>> read_in_snapshot(Desk desk, KeptSnapshot kept, Violations& violations);
+// Does nothing unless both snapshots have a directory in common.
+Task<Result<void>> judge_snapshot_diff(Desk desk, KeptSnapshot from, KeptSnapshot to,
+                                       Violations& violations);
+// `client` may be set to a snapshot.
+Task<Result<void>> judge_filled_file(nodes::Client& client, std::string path,
+                                     metadata::Attributes expected, Violations& violations);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,40 @@
+#pragma once
+// SnapshotFixture: groups, and the work that their leaders do on tree snapshots. Each call ends
+// before the next begins, and fails the test case if a step is refused.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/namespace/snapshots/snapshot_view.h"
+
+#include "tests/core/namespace/groups/groups_fixture.h"
+
+namespace dogfs::metadata {
+
+class SnapshotFixture : public GroupsFixture {
+ public:
+  SnapshotNumber take(const std::string& path);
+  void drop(SnapshotNumber number);
+  // Prunes old rows, and frees the held blocks that no group names.
+  void tidy_up();
+  // Begins in `first_asked`.
+  QueryResponse read_at(SnapshotNumber number, const Query& query);
+  // All pages.
+  std::vector<SnapshotChange> changes(SnapshotNumber from, SnapshotChangesQuery query);
+  Response copy_out(SnapshotNumber number, const std::string& from, const std::string& to);
+  uint64_t total(uint64_t Counters::* counter) const;
+
+  uint64_t budget = 20;  // so that fetches and pages are cut short
+  uint64_t rows_read = 0;
+  uint64_t fetches = 0;
+
+ private:
+  Result<> run_read(GroupId group, const std::function<Result<>(SnapshotSource&)>& read);
+  Result<> run_view(GroupId group, SnapshotNumber number,
+                    const std::function<void(SnapshotView&)>& read);
+  RowBudget budget_of(GroupId group);
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,196 @@
+// Tree snapshots on the real servers in the simulator: their cost, open files, and lost leaders.
+// DOGFS_TEST_FILES sets the size of the large tree.
+
+#include "nodes/client/snapshots/tree_snapshots.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "core/env/nursery.h"
+#include "nodes/client/admin/group_steps.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/appender.h"
+#include "nodes/transport/session.h"
+#include "sim/run/runner/costs/cost_meter.h"
+#include "sim/run/runner/costs/everyday_work.h"
+#include "sim/run/runner/drills/drill_stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+using SnapshotStep = Task<Result<void>>;
+
+class SnapshotStage {
+ public:
+  SnapshotStage() : stage_(1, shape(), true, options_) {
+    meter_.attach(stage_.cluster(), stage_.watch());
+    stage_.cluster().start();
+    stage_.world().run_for(5s);
+    run(split_into_four);
+  }
+
+  void run(std::function<SnapshotStep(Desk)> work) {
+    const bool done = stage_.demand(Oracle::kTreeSnapshot, "works", std::move(work));
+    REQUIRE_MESSAGE(done, describe(stage_.violations().kept().front()));
+  }
+
+  static SnapshotStep put_empty(Workbench bench, uint32_t number) {
+    const metadata::PutInline put{.path = fmt::format("/tree/{}", number)};
+    CO_TRY_VOID(co_await bench.client.put_parts().session.execute(put));
+    co_return Result<void>();
+  }
+
+  struct Cost {
+    uint64_t entries = 0;
+    Duration longest_write{};
+  };
+  SnapshotStep measure(Desk desk, Cost& cost) {
+    CO_TRY_VOID(co_await desk.client.make_directory("/tree", true, {}));  // opens the session
+    co_await desk.env.sleep(2s);
+    const uint64_t before = meter_.counts().entries;
+    CO_TRY_VOID(co_await take(desk));
+    cost.entries = meter_.counts().entries - before;
+    Result<void> outcome;
+    bool taking = true;
+    co_await nursery(desk.env, [&](Nursery& children) {
+      for (int i = 0; i < 4; ++i) children.spawn(keep_writing(desk, i, &taking, cost));
+      children.spawn(take_five(desk, taking, outcome));
+      return children.join();
+    });
+    CO_TRY_VOID(outcome);
+    co_return co_await delete_all(desk);
+  }
+
+  static SnapshotStep delete_all(Desk desk) {
+    CO_TRY(all, co_await nodes::list_tree_snapshots(desk.client));
+    for (const auto& snapshot : all)
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(desk.client, snapshot.number));
+    co_await desk.env.sleep(5s);
+    CO_TRY(status, co_await desk.client.cluster_status());
+    CHECK_EQ(status.counters.old_rows + status.counters.held_bytes, 0);
+    co_return Result<void>();
+  }
+
+  // The root group's leader dies so long after the request.
+  SnapshotStep take_and_lose_leader(Desk desk, Duration after) {
+    CO_TRY_VOID(co_await desk.client.make_directory("/tree", true, {}));
+    stage_.world().after(after, [this] { stage_.cluster().restart(*stage_.cluster().leader()); });
+    CO_TRY(made, co_await take(desk));
+    CO_TRY(all, co_await nodes::list_tree_snapshots(desk.client));
+    CHECK_EQ(all.size(), 1);
+    const auto past = desk.client.at_snapshot(made.number);
+    CO_TRY(sum, co_await past->use("/tree"));
+    CHECK_EQ(sum.use.use.entries, 10);
+    co_return co_await delete_all(desk);
+  }
+
+ private:
+  static ClusterShape shape() {
+    ClusterShape shape;
+    shape.chunk = 3;
+    shape.policy = "rs-2-1";
+    return shape;
+  }
+
+  static SnapshotStep split_into_four(Desk desk) {
+    nodes::GroupsChange change;
+    change.action = nodes::GroupsChange::Action::kSplit;
+    change.into = 4;
+    CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+    co_await desk.env.sleep(15s);
+    CO_TRY_VOID(co_await desk.client.make_directory("/tree", false, {}));
+    co_return co_await repeat({desk.env, desk.client, 1}, put_empty, {0, 10, 10});
+  }
+
+  Task<Result<metadata::TreeSnapshotCreated>> take(Desk desk) {
+    return nodes::create_tree_snapshot(desk.client, {"/tree", std::to_string(++names_)});
+  }
+
+  Task<> take_five(Desk desk, bool& taking, Result<void>& outcome) {
+    for (int i = 0; i < 5; ++i) {
+      co_await desk.env.sleep(50ms);
+      if (const auto made = co_await take(desk); !made) outcome = fail(made.error());
+    }
+    taking = false;
+  }
+
+  // Most of the renames are transactions.
+  static Task<> keep_writing(Desk desk, int writer, const bool* taking, Cost& cost) {
+    for (int i = 0; *taking; ++i) {
+      const std::string path = fmt::format("/tree/writer-{}-{}", writer, i / 2);
+      metadata::Operation write = metadata::PutInline{.path = path};
+      if (i % 2 == 1) write = metadata::Rename{path, path + "-renamed"};
+      const Instant begun = desk.env.now();
+      const auto written = co_await desk.client.put_parts().session.execute(write);
+      CHECK(written.has_value());
+      cost.longest_write = std::max(cost.longest_write, desk.env.now() - begun);
+    }
+  }
+
+  CostMeter meter_;
+  const RunOptions options_{};
+  DrillStage stage_;
+  int names_ = 0;
+};
+
+SnapshotStep snapshot_open_files(Desk desk) {
+  std::vector<std::unique_ptr<nodes::Appender>> files;
+  for (const char* path : {"/tree/a", "/tree/b", "/tree/removed"}) {
+    CO_TRY(file, co_await desk.client.open_append(path, {}));
+    CO_TRY_VOID(co_await file->append(Buffer::copy("before")));
+    files.push_back(std::move(file));
+  }
+  CO_TRY_VOID(co_await desk.client.remove("/tree/removed", false));
+  CO_TRY(made, co_await nodes::create_tree_snapshot(desk.client, {"/tree", "open"}));
+  CHECK_EQ(made.unsealed_files, 0);
+  CO_TRY_VOID(co_await files[0]->append(Buffer::copy("after")));
+  CO_TRY_VOID(co_await desk.client.remove("/tree/b", false));
+  co_await desk.env.sleep(30s);
+  const auto past = desk.client.at_snapshot(made.number);
+  for (const char* path : {"/tree/a", "/tree/b"}) {
+    nodes::MemorySink sink;
+    CO_TRY_VOID(co_await past->get(path, sink, {}));
+    CHECK_EQ(sink.bytes, "before");
+  }
+  const auto removed = co_await past->stat("/tree/removed");
+  CHECK_FALSE(removed.has_value());
+  co_return co_await SnapshotStage::delete_all(desk);
+}
+
+}  // namespace
+
+TEST_CASE_FIXTURE(SnapshotStage, "a tree snapshot costs the same at any size") {
+  const char* wanted = std::getenv("DOGFS_TEST_FILES");  // NOLINT(concurrency-mt-unsafe)
+  const auto files = static_cast<uint32_t>(wanted != nullptr ? std::stoul(wanted) : 2000);
+  Cost small, large;
+  run([&](Desk desk) { return measure(desk, small); });
+  run([&](Desk desk) { return repeat({desk.env, desk.client, 1}, put_empty, {0, files, 500}); });
+  run([&](Desk desk) { return measure(desk, large); });
+  if (wanted != nullptr)
+    MESSAGE(fmt::format("10 files: {} entries, longest write {} ms; {} files: {} entries, {} ms",
+                        small.entries, to_ms(small.longest_write), files, large.entries,
+                        to_ms(large.longest_write)));
+  CHECK_EQ(small.entries, 4 + 1);
+  CHECK_EQ(large.entries, small.entries);
+  CHECK_LT(to_ms(std::max(small.longest_write, large.longest_write)), 100);
+}
+
+TEST_CASE_FIXTURE(SnapshotStage, "a tree snapshot whose leader dies is made once, and whole") {
+  for (const Duration after : {2ms, 5ms, 8ms, 12ms, 16ms})
+    run([&](Desk desk) { return take_and_lose_leader(desk, after); });
+}
+
+TEST_CASE_FIXTURE(SnapshotStage, "a tree snapshot has the open files, with fixed lengths") {
+  run(snapshot_open_files);
+}
+
+}  // namespace dogfs::sim
