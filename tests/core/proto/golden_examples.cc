@@ -438,6 +438,7 @@ Examples<Reply> reply_examples() {
   std::ranges::move(group_reply_examples(), std::back_inserter(out));
   std::ranges::move(mount_reply_examples(), std::back_inserter(out));
   out.emplace_back("file_progress", FileProgress{1, 2, true});
+  out.emplace_back("tree_snapshot_created", TreeSnapshotCreated{1, {2}, 3});
   return out;
 }
 

@@ -12,8 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include <doctest/doctest.h>
-
 #include "core/env/nursery.h"
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
@@ -23,6 +21,8 @@
 #include "sim/run/runner/costs/cost_meter.h"
 #include "sim/run/runner/costs/everyday_work.h"
 #include "sim/run/runner/drills/drill_stage.h"
+
+#include "tests/doctest.h"
 
 namespace dogfs::sim {
 namespace {

@@ -57,7 +57,10 @@ struct SnapshotPromise {
         .file = location.file, .length = location.length, .content = location.content};
     for (const metadata::LocatedBlock& block : location.blocks)
       if (!of_moment || !block.open_end())
-        kept.blocks.push_back({block.file_offset, block.length, block.block_offset, block.block});
+        kept.blocks.push_back({.file_offset = block.file_offset,
+                               .length = block.length,
+                               .block_offset = block.block_offset,
+                               .block = block.block});
     location = std::move(kept);
   }
   void operator()(auto&) const {}

@@ -5,13 +5,13 @@
 #include <utility>
 #include <variant>
 
-#include <doctest/doctest.h>
-
 #include "core/namespace/partition/share_merge.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/snapshots/changes.h"
 #include "core/namespace/snapshots/pruning.h"
 #include "core/namespace/store/tables.h"
+
+#include "tests/doctest.h"
 
 namespace dogfs::metadata {
 

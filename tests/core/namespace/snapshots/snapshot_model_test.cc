@@ -9,8 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include <doctest/doctest.h>
-
 #include "core/namespace/recovery/reunion.h"
 #include "core/namespace/store/tables.h"
 
@@ -18,6 +16,8 @@
 #include "tests/core/namespace/groups/random_user.h"
 #include "tests/core/namespace/posix/posix_fixture.h"
 #include "tests/core/namespace/snapshots/snapshot_fixture.h"
+
+#include "tests/doctest.h"
 
 namespace dogfs::metadata {
 namespace {

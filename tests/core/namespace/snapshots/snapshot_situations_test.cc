@@ -4,12 +4,12 @@
 #include <string>
 #include <variant>
 
-#include <doctest/doctest.h>
-
 #include "core/namespace/store/tables.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
 #include "tests/core/namespace/snapshots/snapshot_fixture.h"
+
+#include "tests/doctest.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -17,7 +17,7 @@ namespace {
 struct SnapshotScene : SnapshotFixture {
   SnapshotScene() {
     split(split(kRootGroup));
-    for (const char* path : {"/photos/folder", "/scratch"}) must(MakeDirectory{path, true});
+    for (const char* path : {"/photos/folder", "/scratch"}) must(MakeDirectory{path, true, {}});
   }
 
   Reply must(const Operation& operation) {
@@ -168,7 +168,8 @@ TEST_CASE_FIXTURE(SnapshotScene, "a file of many blocks leaves a snapshot in sev
   SUBCASE("in spans") {
     must(EnableMounts{});
     const FileHandle file = joined().locate("/photos/film", {})->file;
-    must(WriteInode{.inode = {file, {}, {"/photos/film"}}, .length = 40'000});
+    must(WriteInode{.inode = {file, {}, {"/photos/film"}},
+                    .bytes = ContentChange{.length = 40'000}});
     REQUIRE_FALSE(joined().tables().file(file)->spans().empty());
   }
   const uint64_t length = joined().stat("/photos/film")->length;
@@ -204,7 +205,7 @@ TEST_CASE("a snapshot needs a directory, a free name and an administrator") {
   CHECK_EQ(verdict_of(fs.ask(CreateTreeSnapshot{"/", "a/b"})), code_name(Code::kInvalid));
   CHECK_EQ(verdict_of(fs.ask(CreateTreeSnapshot{"/file", "a"})), code_name(Code::kPrecondition));
   CHECK_EQ(verdict_of(fs.ask(CreateTreeSnapshot{"/none", "a"})), code_name(Code::kNotFound));
-  fs.asker = {"ada"};
+  fs.asker = {"ada", {}};
   CHECK_EQ(verdict_of(fs.ask(CreateTreeSnapshot{"/", "a"})), code_name(Code::kDenied));
   CHECK_EQ(verdict_of(fs.ask(DeleteTreeSnapshot{1})), code_name(Code::kDenied));
 }
