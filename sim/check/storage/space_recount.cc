@@ -133,6 +133,10 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     recount.pack_bytes += block.length;
     recount.packed_bytes += used->second;
   }
+  // A snapshot would keep the old block beside the moved bytes, so only very sparse blocks move.
+  if (tables.snapshots().any())
+    std::erase_if(recount.packs,
+                  [](const auto& pack) { return 3 * pack.second.live >= pack.second.length; });
   return recount;
 }
 

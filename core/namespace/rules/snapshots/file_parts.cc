@@ -14,6 +14,7 @@
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/objects/locks.h"
+#include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/piece_tree.h"
 #include "core/namespace/rules/posix/stretches.h"
@@ -217,7 +218,8 @@ void take_blocks_of_part(Tables& tables, const EntryContext& entry, FileHandle f
     if (std::exchange(block.held_since, 0) != 0) tables.put(id, block);
     if (part.packed.in_pieces) continue;
     share_block(tables, id, holder, file);
-    note_packed(tables, file, row, id);
+    note_packed(tables, file, row, id, true);
+    note_copied(tables, holder, id);
   }
   FileRow upload{.state = FileState::kUpload,
                  .policy = row.policy,
