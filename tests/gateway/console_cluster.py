@@ -30,6 +30,7 @@ class Cluster(ConsoleCase):
         self.visit("cluster")
         expect(page.get_by_text("DogFS holds 24 MiB")).to_be_visible()
         expect(page.get_by_text("are free")).to_have_count(0)  # they share one disk
+        expect(page.get_by_role("row", name="Live data")).to_contain_text("24 MiB")
         expect(page.locator(".load").filter(has_text="B/s")).to_have_count(7)
         self.content("/films/0.bin")
         expect(page.locator("path.read")).to_have_attribute("d", re.compile(r" \d\d?\."))

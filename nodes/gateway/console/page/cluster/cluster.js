@@ -94,7 +94,8 @@ export class Cluster {
     update(this.servers, h('h2', {}, 'Chunk servers'), this.chunk ? [spaceWords(status, this.chunk), this.zones()]
       : quiet(outage ? 'Their state is unknown until the cluster answers.' : 'Asking the servers…'));
     this.servers.classList.toggle('stale', Boolean(outage));
-    update(this.space, !outage && status?.space && spaceLedger(status.space, hasFinding('GROUP_NO_QUORUM')));
+    update(this.space, !outage && this.chunk && status?.space
+      && spaceLedger(status.space, { incomplete: hasFinding('GROUP_NO_QUORUM'), oneMachine: this.chunk.one_machine }));
     this.traffic.hidden = Boolean(outage);
     update(this.members, metadataServers(this.group));
     update(this.groups, metadataGroups(this.group, this.layout));
