@@ -135,8 +135,9 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
   }
   // A snapshot would keep the old block beside the moved bytes, so only very sparse blocks move.
   if (tables.snapshots().any())
-    std::erase_if(recount.packs,
-                  [](const auto& pack) { return 3 * pack.second.live >= pack.second.length; });
+    std::erase_if(recount.packs, [](const auto& pack) {
+      return pack.second.live * 100 >= pack.second.length * limits::kHeldLivePercentMin;
+    });
   return recount;
 }
 

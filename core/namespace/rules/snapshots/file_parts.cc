@@ -18,6 +18,7 @@
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/piece_tree.h"
 #include "core/namespace/rules/posix/stretches.h"
+#include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/pins.h"
@@ -311,7 +312,11 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot
   row.attributes = std::move(attributes);
   if (tables.serves_mounts()) row.posix.changed = entry.wall;
   raise_policy(tables, to.layout().policy, row);
-  return to.link(tables, entry, file, std::move(row));
+  Reply linked = to.link(tables, entry, file, std::move(row));
+  for (const Extent& extent : part.extents)
+    if (extent.length < tables.block(extent.block)->length)
+      note_cut_block(tables, extent.block, file);
+  return linked;
 }
 
 }  // namespace dogfs::metadata

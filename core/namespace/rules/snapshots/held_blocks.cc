@@ -29,7 +29,9 @@ Response apply(Tables& tables, const EntryContext& entry, const FreeHeldBlocks& 
     auto block = tables.owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;
     if (!block || block->state != BlockState::kSealed) continue;
     // Mutant M4510: freeing ignores a copy out of a snapshot.
-    if ((block->held_since == 0 || block->held_since != since) && !MUTANT("M4510")) continue;
+    if ((block->held_since == 0 || block->held_since != since || tables.referred(id)) &&
+        !MUTANT("M4510"))
+      continue;
     block->held_since = 0;
     make_garbage(tables, entry, id, *std::move(block), Waste::kRemoved);
   }

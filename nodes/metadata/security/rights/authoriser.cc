@@ -201,6 +201,15 @@ Result<void> Authoriser::require(std::string_view action, Subject& subject,
     question.object = subject.object;
     verdict = decide_access(question);
   }
+  // A tag of then may deny a read of a tree snapshot, and allows none.
+  metadata::Labels untagged;
+  if (verdict.allowed() && tables().shown_snapshot() != nullptr) {
+    untagged = subject.attributes.labels;
+    std::erase_if(untagged,
+                  [](const auto& label) { return label.kind == metadata::LabelKind::kTag; });
+    question.labels = &untagged;
+    verdict = decide_access(question);
+  }
   if (verdict.allowed()) return {};
   if (verdict.outcome == AccessVerdict::Outcome::kMissing) return no_such_entry(subject.path);
   return refusal(effective_action(question), subject.path);
