@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/mutation.h"
+#include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -62,11 +63,25 @@ bool is_named(const BlockRow& row, NodeId node, const StrayShard& shard) {
                                          &FormerRow::generation) != row.append->former.end();
 }
 
+// Such a generation never comes again, though the block may stay at a lower generation for ever.
+bool is_abandoned_recoding(const Tables& tables, const BlockRow& row, const StrayShard& shard) {
+  const Generation generation = shard.generation;
+  if (row.state != BlockState::kSealed || generation <= row.generation ||
+      recoded_in(generation) != tables.settings().settings.incarnation ||
+      counter_of(BlockId(generation.value >> kSlotBits)) >=
+          tables.slot(slot_of(shard.block)).next_block)
+    return false;
+  return !row.append ||
+         ((!row.append->next || row.append->next->generation != generation) &&
+          std::ranges::count(row.append->former, generation, &FormerRow::generation) == 0);
+}
+
 // The highest placement version at which the shard is an orphan. Nothing: it may be in use.
 std::optional<PlacementVersion> orphan_until(const Tables& tables, NodeId node,
                                              const StrayShard& shard) {
   if (const auto row = tables.block(shard.block)) {
-    if (is_named(*row, node, shard)) return std::nullopt;
+    if (is_named(*row, node, shard) && !is_abandoned_recoding(tables, *row, shard))
+      return std::nullopt;
     return shard.generation == row->generation ? row->placement_version : kAnyPlacement;
   }
   // A block without a row is an orphan only if this incarnation allocated it. Blocks that an import

@@ -184,7 +184,9 @@ bool may_leave_memory(const Tables& tables, FileHandle file, const FileRow& row)
   return row.state == FileState::kPublished && row.is_inline() &&
          row.content.size() >= limits::kMovedInlineBytesMin && row.policy.parity_shards() > 0 &&
          row.posix.type == FileType::kRegular && row.posix.claims == 0 &&
-         top_name_above(tables, file.home) != kUsersDirectory.substr(1);
+         !top_name_above(tables, tables.directory_of_file(file))
+              .value_or("")
+              .starts_with(kUsersDirectory.substr(1));
 }
 
 bool can_count_live_bytes(const Tables& tables, BlockId block, FileHandle file) {

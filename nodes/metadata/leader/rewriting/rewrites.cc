@@ -45,8 +45,8 @@ Task<> Rewrites::turn(Term) {
   }
   if (!budget.left()) continue_soon();
   for (metadata::Operation& operation : operations) {
-    if (!in_term() || !co_await group_.propose(std::move(operation))) co_return;
-    continue_soon();
+    if (!in_term()) co_return;
+    if (co_await group_.propose(std::move(operation))) continue_soon();
   }
 }
 
