@@ -74,3 +74,15 @@ gateway:
   tolerations: []
   podAnnotations: {}
   priorityClassName: ""
+
+# A CronJob that runs `dogfs backup`, on the nodes that gateways may use.
+backup:
+  store: ""  # https://HOST/BUCKET; empty: no backups
+  # A Secret with backup.key, and the store's access-key and secret-key. It is in /keys/backup.
+  secret: ""
+  directory: /
+  schedule: "0 1 * * *"
+  every: 1d  # the interval of that schedule, after which `dogfs status` expects the next backup
+  arguments: []  # such as [--keep, "7d,4w,12mo", --region, eu-west-1]
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}

@@ -1,0 +1,283 @@
+"""The errors of `dogfs backup`, and a standby in situations from other systems' bug reports.
+
+    python3 tests/backup/backup_test.py PROGRAM [-k NAME]
+"""
+
+import os
+import re
+import unittest
+
+from every_kind import VERSIONING, mounted, s3
+from fake_store import FakeStore
+
+
+class Backups(mounted.MachineCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = mounted.LocalCluster()
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.environment |= {"DOGFS_GC_GRACE": "1s"}
+        cls.cluster.up(*mounted.SMALL, "--gateway")
+        cls.cluster.environment |= {"DOGFS_BACKUP_KEY_FILE": "key", "AWS_ACCESS_KEY_ID": "id",
+                                    "AWS_SECRET_ACCESS_KEY": "secret"}
+        cls.dogfs = cls.cluster.dogfs
+        cls.dogfs("backup", "key", "key")
+
+    def setUp(self):
+        self.store = FakeStore()
+        self.addCleanup(self.store.close)
+        self.top = "/b" + os.urandom(4).hex()
+        self.standby = self.top + "-standby"
+        self.local = self.cluster.place / self.top[1:]
+        self.dogfs("mkdir", "-p", self.top + "/folder")
+        self.data = self.put("folder/dog")
+        self.backup = ("backup", self.top, self.store.url)
+        self.restore = ("backup", "restore", self.store.url)
+        self.mirror = (*self.restore, "--to", self.standby, "--mirror")
+        self.verify = ("backup", "verify", self.store.url)
+        self.prune = ("backup", "prune", self.store.url)
+
+    def put(self, name, *options):
+        self.dogfs("put", "-", f"{self.top}/{name}", *options, given=(data := os.urandom(20_000)))
+        return data
+
+    def summary(self, *words):
+        return self.cluster.rows(*words)[-1]
+
+    def fails(self, words, code, *texts):
+        self.assert_fails(self.cluster.run(*words), code, *texts)
+
+    def follow(self):
+        self.dogfs(*self.backup)
+        return self.summary(*self.mirror)
+
+    def assert_standby_has(self, name, data):
+        self.assertEqual(self.dogfs("cat", f"{self.standby}/{name}"), data)
+
+    def test_a_backup_sends_only_the_changes(self):
+        self.local.mkdir()
+        for number in range(400):
+            (self.local / f"photo-{number}").write_bytes(os.urandom(4000))
+        self.dogfs("sync", self.local, "dogfs:" + self.top)
+        first = self.summary(*self.backup)
+        stored = b"".join(self.store.objects.values())
+        self.assertTrue(b"photo-" not in stored and self.data[:16] not in stored)
+        for options in (), ("--read-all",):
+            again = self.summary(*self.backup, *options)
+            self.assertEqual((again["data_bytes_sent"], again["metadata_bytes_sent"]), (0, 0))
+        for number in range(0, 400, 100):
+            self.dogfs("put", "-", f"{self.top}/photo-{number}", given=os.urandom(4000))
+        again = self.summary(*self.backup)
+        self.assertLess(again["data_bytes_sent"] + again["metadata_bytes_sent"],
+                        0.03 * first["bytes"])
+
+    def test_a_conversion_sends_no_data(self):
+        self.put("converted", "--no-pack")
+        self.dogfs(*self.backup)
+        self.dogfs("admin", "policy", self.top, "--policy", "rep-3", "--existing")
+        mounted.eventually(lambda: self.summary("stat", self.top + "/converted")["policy"]
+                           == "rep-3", "the conversion")
+        self.assertEqual(self.summary(*self.backup)["data_bytes_sent"], 0)
+
+    def test_a_wrong_key_or_a_newer_format_changes_nothing(self):
+        self.dogfs(*self.backup)
+        self.dogfs("backup", "key", "other")
+        self.fails(("backup", "key", "other"), 4)
+        before = dict(self.store.objects)
+        for words in self.backup, self.restore, self.verify, self.prune:
+            self.fails((*words, "--key-file", "other"), 5, "not the key of this store")
+        self.assertEqual(self.store.objects, before)
+        self.store.objects["format"] = b"dogfs backup format 2\n"
+        self.assertIn(b"use a newer dogfs", self.cluster.run(*self.prune).stderr)
+
+    def test_damage_is_named_and_the_next_backup_heals_it(self):
+        for kind in "data", "tree":
+            for damage in (lambda old: bytes([old[0] ^ 1]) + old[1:], lambda old: old[:-9], None):
+                self.store.objects.clear()
+                self.dogfs(*self.backup)
+                (pack,) = self.store.names("packs/" + kind)
+                old = self.store.objects.pop(pack)
+                if damage:
+                    self.store.objects[pack] = damage(old)
+                self.fails((*self.restore, "--into", self.local), 7, "damaged")
+                self.fails(self.mirror, 7, "damaged")
+                self.fails((*self.verify, "--repair"), 7, pack if damage else "missing", self.top)
+                self.fails(self.prune, 7, "nothing was deleted")
+                self.dogfs(*self.backup)
+                self.dogfs(*self.verify)
+
+    def test_a_damaged_manifest_is_not_passed_over(self):
+        for _ in range(2):
+            self.dogfs(*self.backup)
+        self.store.objects[self.store.names("backups/")[1]] = b"rot"
+        del self.store.objects["format"]
+        self.fails(self.mirror, 7, "--backup")
+        self.fails(self.prune, 7, "--remove 2")
+        self.dogfs(*self.mirror, "--backup", 1)
+        self.dogfs(*self.prune, "--remove", 2)
+        self.dogfs(*self.backup)
+        self.dogfs(*self.verify)
+
+    def test_a_full_store_keeps_its_backups_and_the_next_run_resumes(self):
+        self.dogfs(*self.backup)
+        self.put("new")
+        self.store.refuse("PUT packs/tree", 507, "XMinioStorageFull")
+        self.fails((*self.backup, "--every", "1d"), 6, "it is full")
+        self.assertIn(b"it is full", self.dogfs("snapshot", "schedule", "--json"))
+        self.assertEqual(self.summary(*self.verify)["backups"], 1)
+        self.assertEqual(self.cluster.rows("snapshot", "list", self.top), [])
+        self.store.refuse("DELETE", 403, "AccessDenied")
+        for _ in range(2):
+            self.assertEqual(self.summary(*self.backup)["data_bytes_sent"], 0)
+        self.store.refuse("", 403, "InvalidAccessKeyId")
+        self.fails(self.backup, 5, "AWS_ACCESS_KEY_ID")
+
+    def test_a_second_run_is_refused_while_the_first_lives(self):
+        others = []
+        self.store.meddle = lambda request: request.startswith("PUT pending") and others.extend(
+            self.cluster.run(*words) for words in (self.backup, self.prune))
+        self.dogfs(*self.backup)
+        self.assertEqual(len(others), 2)
+        for other in others:
+            self.assert_fails(other, 4, "another run is using the store", self.top)
+
+    def test_a_prune_frees_the_data_of_old_backups(self):
+        for _ in range(10):
+            data = self.put("changing")
+            self.dogfs(*self.backup)
+        self.assertTrue(self.store.names("index/"))
+        self.assertEqual(self.summary(*self.prune)["removed"], [])
+        for options in ("--dry-run",), ():
+            self.assertEqual(len(self.summary(*self.prune, "--keep", 1, *options)["removed"]), 9)
+        self.assertLess(sum(map(len, self.store.objects.values())), 45_000)
+        self.dogfs(*self.mirror)
+        self.assert_standby_has("changing", data)
+        self.assert_standby_has("folder/dog", self.data)
+
+    def test_a_restore_removes_nothing_and_a_mirror_spares_a_standby_in_use(self):
+        self.follow()
+        self.put("folder/dog")
+        kept = self.put("later")
+        self.dogfs(*self.restore)
+        self.assertEqual(self.dogfs("cat", self.top + "/folder/dog"), self.data)
+        self.assertEqual(self.dogfs("cat", self.top + "/later"), kept)
+        self.dogfs("append", "-", self.standby + "/folder/dog", given=b"after the failover")
+        self.fails(self.mirror, 4, "folder/dog", "--force")
+        self.dogfs(*self.mirror, "--force")
+        self.assert_standby_has("folder/dog", self.data)
+
+    def test_a_renamed_directory_moves_no_bytes(self):
+        """ceph 70757"""
+        self.follow()
+        self.dogfs("mv", self.top + "/folder", self.top + "/renamed")
+        self.assertEqual(self.summary(*self.backup)["data_bytes_sent"], 0)
+        self.assertEqual(self.summary(*self.mirror)["bytes"], 0)
+        self.assert_standby_has("renamed/dog", self.data)
+        self.fails(("stat", self.standby + "/folder"), 3)
+
+    def test_a_name_changes_its_type_and_nothing_is_written_through_a_link(self):
+        """ceph 61068, 58985"""
+        (outside := self.local / "outside").mkdir(parents=True)
+        (self.local / "links").mkdir()
+        (self.local / "links/name").symlink_to(outside)
+        for step, kind in enumerate(("link", "file", "link", "tree", "file", "tree", "link")):
+            self.cluster.run("rm", "-r", self.top + "/name")
+            name = "name/inner" if kind == "tree" else "name"
+            if kind == "link":
+                self.dogfs("sync", "--links", self.local / "links", "dogfs:" + self.top)
+                self.follow()
+                self.assertEqual(self.summary("stat", self.standby + "/name")["target"],
+                                 str(outside))
+            else:
+                self.dogfs("mkdir", "-p", os.path.dirname(f"{self.top}/{name}"))
+                data = self.put(name)
+                self.follow()
+                self.assert_standby_has(name, data)
+            if step < 4:
+                self.dogfs(*self.restore, "--into", self.local / "copy")
+        self.assertEqual(list(outside.iterdir()), [])
+        self.assertTrue((self.local / "copy/name/inner").exists())
+
+    def test_a_file_is_removed_before_the_backup_reads_it(self):
+        """seaweedfs 9883, 11019"""
+        self.dogfs(*self.backup)
+        data = self.put("fleeting", "--no-pack")
+
+        def remove_after_the_snapshot(request):
+            if request.startswith("GET packs/") and self.cluster.rows("snapshot", "list", self.top):
+                self.cluster.run("rm", "--forever", self.top + "/fleeting")
+
+        self.store.meddle = remove_after_the_snapshot
+        self.follow()
+        self.fails(("stat", self.top + "/fleeting"), 3)
+        self.assert_standby_has("fleeting", data)
+
+    def test_a_failure_of_the_store_skips_no_file(self):
+        """seaweedfs 10295, 3126"""
+        seen = set()
+        self.store.meddle = lambda request: (
+            "packs/" in request and request not in seen and (seen.add(request) or (503, "Down")))
+        self.follow()
+        self.assert_standby_has("folder/dog", self.data)
+        self.store.close()
+        self.fails(self.backup, 6, "the store is unreachable")
+        self.fails(self.mirror, 6, "the store is unreachable")
+
+    def test_an_unreadable_file_is_named_and_the_others_are_saved(self):
+        """seaweedfs 10295"""
+        self.follow()
+        lost = self.put("folder/dog", "--policy", "rep-1", "--no-pack")
+        other = self.put("other")
+        for shard in self.cluster.directory.rglob("*.shard"):
+            if lost[:64] in (old := shard.read_bytes()):
+                shard.write_bytes(old.replace(lost[:64], bytes(64)))
+        done = self.cluster.run(*self.backup, "--keep", 1)
+        self.assertIn(done.returncode, (6, 7))
+        self.assertRegex(done.stderr.decode(), "(?s)folder/dog.*backup 2 is incomplete")
+        self.assertEqual(self.summary(*self.prune, "--keep", 1)["removed"], [])
+        self.fails((*self.mirror, "--backup", 2), 4, "incomplete")
+        self.assertEqual(self.summary(*self.mirror)["backup"], 1)
+        self.dogfs(*self.restore, self.top + "/other", "--backup", 2, "--into", self.local)
+        self.assertEqual((self.local / "other").read_bytes(), other)
+        self.dogfs("rm", self.top + "/folder/dog")
+
+    def test_a_missing_source_deletes_nothing(self):
+        """minio/mc 2048"""
+        self.follow()
+        self.dogfs("rm", "-r", self.top)
+        self.fails(self.backup, 3)
+        self.fails((*self.mirror, self.top + "/typo"), 3)
+        self.store.objects.clear()
+        self.fails(self.mirror, 3, "no backups")
+        self.assert_standby_has("folder/dog", self.data)
+
+    def test_a_noncurrent_version_expires_and_the_current_version_stays(self):
+        """minio/mc 5139"""
+        signer = self.cluster.s3()
+        s3(signer, "PUT", self.top + "?versioning", VERSIONING)
+        self.follow()
+        current = s3(signer, "PUT", self.top + "/folder/dog", b"new").headers["x-amz-version-id"]
+        self.assertEqual(self.follow()["bytes"], 3)
+        self.dogfs(*self.restore, "--into", self.local, "--versions")
+        self.assertEqual((self.local / "folder/.dogfs-versions/null/dog").read_bytes(), self.data)
+        s3(signer, "DELETE", self.top + "/folder/dog?versionId=null")
+        self.assertEqual(self.follow()["removed"], 1)
+        listed = s3(signer, "GET", self.standby + "?versions&prefix=folder/d").body.decode()
+        self.assertEqual(re.findall("<VersionId>([^<]*)", listed), [current])
+        self.assert_standby_has("folder/dog", b"new")
+
+    def test_a_standby_follows_locked_versions_and_never_drops_them(self):
+        signer, bucket = self.cluster.s3(), self.top + "-locked"
+        s3(signer, "PUT", bucket, headers={"x-amz-bucket-object-lock-enabled": "true"})
+        self.backup = ("backup", bucket, self.store.url)
+        for data in b"first", b"second":
+            s3(signer, "PUT", bucket + "/a/key", data, {"x-amz-object-lock-legal-hold": "ON"})
+            self.assertEqual(self.follow()["bytes"], len(data))
+        s3(signer, "DELETE", bucket + "/a/key")
+        self.assertEqual(self.follow()["bytes"], 0)
+        self.fails((*self.mirror, "--backup", 1), 5, "legal hold")
+        self.assertEqual(s3(signer, "GET", self.standby + "?versions").body.count(b"<Version>"), 2)
+
+
+if __name__ == "__main__":
+    unittest.main()

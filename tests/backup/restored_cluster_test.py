@@ -1,0 +1,123 @@
+"""A secure, encrypted cluster with every kind of file is backed up, deleted and restored.
+
+    python3 tests/backup/restored_cluster_test.py PROGRAM
+
+The store is a second DogFS, or the empty bucket at the URL in BACKUP_TEST_STORE with the AWS_
+variables. DOGFS_TEST_GROUPS=4 gives four metadata groups. The files format_N.json hold stores that
+every later build must restore; BACKUP_TEST_SAMPLE=FILE writes such a file for a new format.
+"""
+
+import base64
+import json
+import os
+import pathlib
+import shutil
+import unittest
+
+from every_kind import fill, mounted, s3, seen_by_s3, seen_in_directory
+
+GROUPS = os.environ.get("DOGFS_TEST_GROUPS", "1")
+
+
+@unittest.skipIf(mounted.why_no_mounts(), mounted.why_no_mounts())
+class RestoredCluster(mounted.MachineCase):
+    maxDiff = None
+
+    def setUp(self):
+        self.safe = self.machine()
+        self.variables = {"DOGFS_BACKUP_KEY_FILE": str(self.safe.place / "key")}
+        self.safe.dogfs("backup", "key", "key")
+
+    def secure_cluster(self):
+        cluster = mounted.MountedCluster()
+        self.addCleanup(lambda: cluster.place.exists() and cluster.close())
+        cluster.up(*mounted.SMALL, "--secure", "--gateway", "--groups", GROUPS)
+        cluster.environment |= self.variables
+        return cluster
+
+    def seen(self, cluster):
+        return {"s3": seen_by_s3(cluster.s3()),
+                "mount": seen_in_directory(cluster.mount("--shared").directory)}
+
+    def assert_same(self, found, wanted):
+        for interface in wanted:
+            for name in sorted({*found[interface], *wanted[interface]}):
+                with self.subTest(interface, name=name):
+                    self.assertEqual(found[interface].get(name), wanted[interface].get(name))
+
+    def filled(self, **options):
+        cluster = self.secure_cluster()
+        top = cluster.mount("--shared").directory
+        alice = fill(cluster, top, **options)
+        cluster.dogfs("unmount", top)
+        return cluster, alice
+
+    def second_dogfs(self):
+        other = self.new_cluster("--meta", 1, "--chunk", 1, "--policy", "rep-1", "--gateway").s3()
+        s3(other, "PUT", "/backups")
+        self.variables |= {"AWS_ACCESS_KEY_ID": other.access_key,
+                           "AWS_SECRET_ACCESS_KEY": other.secret_key}
+        return f"http://{other.host}/backups/site a"
+
+    def test_the_restored_cluster_shows_the_same(self):
+        store = os.environ.get("BACKUP_TEST_STORE") or self.second_dogfs()
+        old, alice = self.filled()
+        self.assert_denied(old.run("backup", "/alices", "stolen", key=alice))
+        old.dogfs("backup", "/", store)
+        self.assertEqual(old.rows("backup", "/", store, "--keep", 1)[0]["data_bytes_sent"], 0)
+        before = self.seen(old)
+        old_key = shutil.copy(old.directory / "root-key.json", self.safe.place)
+        old.close()
+
+        new = self.secure_cluster()
+        restore = ("backup", "restore", store, "--old-root-key", old_key,
+                   "--root-key", new.directory / "root-key.json")
+        new.dogfs("backup", "verify", store)
+        new.dogfs(*restore)
+        self.assert_same(self.seen(new), before)
+        self.assertEqual(new.rows(*restore, "--mirror")[-1]["written"], 0)
+        self.assertEqual(s3(new.s3(alice), "GET", "/alices/own").body, b"of alice")
+        self.assertEqual(new.dogfs("cat", "/alices/own", key=alice), b"of alice")
+        self.assert_denied(new.run("backup", "restore", store, "/alices", key=alice))
+        for version, *_ in before["s3"]["vault/retained"]:
+            answer = new.s3().ask("DELETE", "/vault/retained?versionId=" + version)
+            self.assertEqual(answer.status, 403)
+        self.assertEqual(new.rows("stat", "/logs/open")[0]["policy"], "rep-3")
+        self.assert_fails(new.run("put", "-", "/logs/more", given=b"x"), 6, "quota")
+        new.dogfs("fsck")
+
+        self.safe.dogfs("backup", "restore", store, "/home", "--into", "home",
+                        variables=self.variables)
+        self.assertEqual(seen_in_directory(self.safe.place / "home", False),
+                         seen_in_directory(new.mounts[0].directory / "home", False))
+
+    def write_sample(self, file):
+        cluster, _ = self.filled(size_max=60)
+        cluster.dogfs("backup", "/", store := self.safe.place / "sample")
+        objects = {str(path.relative_to(store)): base64.encodebytes(path.read_bytes()).decode()
+                   for path in sorted(store.rglob("*")) if path.is_file()}
+        parts = self.seen(cluster) | {"store": objects}
+        rows = [["key", "", (self.safe.place / "key").read_text()]]
+        rows += [[part, *row] for part in parts for row in parts[part].items()]
+        file.write_text("[" + ",\n".join(map(json.dumps, rows)) + "]\n")
+
+    def test_stores_of_every_format_are_restored(self):
+        if file := os.environ.get("BACKUP_TEST_SAMPLE"):
+            self.write_sample(pathlib.Path(file))
+        samples = sorted(pathlib.Path(__file__).parent.glob("format_*.json"))
+        self.assertTrue(samples)
+        for sample in samples:
+            cluster, parts = self.secure_cluster(), {}
+            for part, name, value in json.loads(sample.read_text()):
+                parts.setdefault(part, {})[name] = value
+            (self.safe.place / "key").write_text(parts.pop("key")[""])
+            for name, text in parts.pop("store").items():
+                (cluster.place / "store" / name).parent.mkdir(parents=True, exist_ok=True)
+                (cluster.place / "store" / name).write_bytes(base64.b64decode(text))
+            cluster.dogfs("backup", "verify", "store")
+            cluster.dogfs("backup", "restore", "store")
+            self.assert_same(self.seen(cluster), parts)
+
+
+if __name__ == "__main__":
+    unittest.main()
