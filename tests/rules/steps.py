@@ -98,6 +98,16 @@ def snapshot_restore(cell):
     return data
 
 
+def backup_restore(cell):
+    source = f"{cell.setting.free}/{cell.name}"
+    store = (source.replace("/", "_"), "--key-file", "backup.key")
+    cell.via.python.mkdir(source)
+    cell.via.python.put(source + "/file", data := cell.new_data())
+    cell.via.command("backup", source, *store)
+    cell.via.command("backup", "restore", *store, source + "/file", "--to", cell.path)
+    return data
+
+
 def rename(cell):
     source, data = cell.new_source()
     cell.via.command("mv", source, cell.path)
@@ -165,7 +175,7 @@ def remove_and_restore(cell):
     return cell.content
 
 
-UPLOADS = [put, python_put, rest_put, s3_put, s3_multipart, mount_write]
+UPLOADS = [put, python_put, rest_put, s3_put, s3_multipart, mount_write, backup_restore]
 COPIES = [copy, s3_copy, s3_part_copy, mount_copy]
 NAMINGS = [rename, mount_rename, mount_link]  # the file keeps its blocks and attributes
 WRITERS = [*UPLOADS, append, *COPIES, *NAMINGS, snapshot_restore]

@@ -100,6 +100,7 @@ class Table(unittest.TestCase):
         cls.via = Interfaces(cls.addClassCleanup, "--meta", 1, "--chunk", 3, "--policy", "rs-2-1",
                              "--groups", os.environ.get("DOGFS_TEST_GROUPS", "1"))
         cls.via.command("trash", "1d")
+        cls.via.command("backup", "key", "backup.key")
 
     def test_a_copy_that_moves_its_bytes_stays_private(self):
         via = self.via

@@ -38,11 +38,12 @@ function(dogfs_debian_files destination)
 endfunction()
 dogfs_debian_files(lib/systemd/system ${package}/dogfs-meta.service ${package}/dogfs-chunk.service
                    ${package}/dogfs-chunk@.service ${package}/dogfs-gateway.service
-                   ${package}/dogfs-mount@.service ${package}/dogfs-servers.target)
+                   ${package}/dogfs-mount@.service ${package}/dogfs-servers.target
+                   ${package}/dogfs-backup.service ${package}/dogfs-backup.timer)
 install(PROGRAMS ${package}/dogfs-fstab-generator DESTINATION lib/systemd/system-generators
         COMPONENT debian EXCLUDE_FROM_ALL)
 dogfs_debian_files(/etc/dogfs ${package}/meta.conf ${package}/chunk.conf ${package}/gateway.conf
-                   ${package}/chunks.conf ${package}/mount.conf)
+                   ${package}/chunks.conf ${package}/mount.conf ${package}/backup.conf)
 install(PROGRAMS ${package}/mount.fuse.dogfs ${package}/umount.fuse.dogfs DESTINATION sbin
         COMPONENT debian EXCLUDE_FROM_ALL)
 dogfs_debian_files(share/bash-completion/completions ${package}/completion.bash RENAME dogfs)
