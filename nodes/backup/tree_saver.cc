@@ -137,6 +137,7 @@ Task<> TreeSaver::save_file(std::string path, metadata::ImageFound file, Record&
   if (!saved && files_.packs.state() && is_transient(saved.error()))
     saved = co_await crew_.patiently([&] { return files_.save(file, record); });
   if (!files_.packs.state()) crew_.stop(files_.packs.state().error());
+  if (!saved && saved.error().is(Reason::kNoSnapshot)) crew_.stop(saved.error());
   if (!saved) leave_out(path, saved.error(), record);
 }
 

@@ -154,6 +154,20 @@ class Chart(unittest.TestCase):
         words = ["template", "other", CHART, "--set", "existingSecret=mine"]
         self.assertEqual(self.api.helm(*words), self.api.helm(*words))
 
+    def test_6_the_cron_job_makes_a_backup(self):
+        self.dogfs("mkdir", "/backups", "/photos")
+        keys = self.secrets()[0] | {"backup.key": base64.b64encode(b"1" * 64).decode()}
+        self.api.ask("POST", "secrets", {"metadata": {"name": "store"}, "data": keys})
+        store = f"http://{GATEWAYS[0]}.dogfs-pods.default.svc.cluster.local:9000/backups"
+        self.api.kubectl("apply", "--filename=-", text=self.api.helm(
+            "template", "dogfs", CHART, "--show-only=templates/backup.yaml",
+            "--set", f"backup.store={store},backup.secret=store,backup.directory=/photos"))
+        self.api.kubectl("create", "job", "nightly", "--from=cronjob/dogfs-backup")
+        (job,) = self.wait("the Job", lambda: [pod for name, pod in self.pods.items()
+                                               if name.startswith("nightly")])
+        self.finish(job)
+        self.assertIn("backup 1 of /photos", job.output())
+
     def test_other_values_are_accepted_and_wrong_values_are_explained(self):
         self.api.helm("lint", "--strict", CHART)
         rendered = self.api.helm("template", "a-" * 26 + "z", CHART, "--set", ",".join([

@@ -59,7 +59,7 @@ class Pod:
             return path
         if source := volume.get("secret"):
             held = self.secret(source["secretName"])
-            files = {item["path"]: held[item["key"]] for item in source["items"]}
+            files = {item["path"]: held[item["key"]] for item in source.get("items", [])} or held
         else:
             source, files = volume["projected"], {}
             for part in source["sources"]:

@@ -280,7 +280,8 @@ class Package(unittest.TestCase):
                          [f"try-restart {unit}" for unit in UNITS + INSTANCES])
         self.machine.run("dpkg", "--remove", "dogfs")
         self.assertEqual(self.service_calls(),
-                         [f"stop {unit}" for unit in ["dogfs-chunk@*.service", *reversed(UNITS)]])
+                         [f"stop {unit}" for unit in ["dogfs-backup.timer", "dogfs-backup.service",
+                                                      "dogfs-chunk@*.service", *reversed(UNITS)]])
         self.assertTrue(link.is_symlink())
 
         self.write_script("/usr/sbin/policy-rc.d", "exit 101")
