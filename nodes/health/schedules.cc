@@ -59,7 +59,7 @@ std::vector<Finding> schedule_findings(const ClusterStatus& status) {
 }
 
 void describe_schedules(const ClusterStatus& status, Metrics& metrics) {
-  metrics.add("dogfs_tree_snapshot_held_bytes", "Shards that only tree snapshots need.",
+  metrics.add("dogfs_tree_snapshot_held_bytes", "Blocks that only tree snapshots need.",
               status.counters.held_bytes);
   metrics.add("dogfs_tree_snapshot_metadata_bytes", "Old rows that tree snapshots keep in memory.",
               status.counters.old_row_bytes);

@@ -76,7 +76,7 @@ void show_health(Output& output, const Health& health, const std::vector<std::st
                           size_in_words(health.status.file_bytes),
                           counted(counters.blocks, "block")));
   if (counters.held_bytes + counters.old_row_bytes > 0)
-    output.line(fmt::format("held     {} of shards and {} of metadata, by snapshots",
+    output.line(fmt::format("held     {} of data and {} of metadata, by snapshots",
                             size_in_words(counters.held_bytes),
                             size_in_words(counters.old_row_bytes)));
   if (const auto& repair = health.group.repair; repair.repaired + repair.under_way > 0)

@@ -45,7 +45,7 @@ export class Snapshots {
     const row = (one) => [user.root ? h('a', { href: placeInSnapshot(deeper(one), { of: one.path, name: one.name }) }, one.name) : one.name,
       named(one.path), date(one.created), [origins[one.origin], one.keep_until && quiet('Kept until ', date(one.keep_until))],
       rowButton('Delete', `snapshot ${one.name} of ${one.path}`, () => this.remove(one))];
-    return [quiet(`All snapshots together hold ${size(held)} on chunk servers, and ${size(metadata)} of metadata.`),
+    return [quiet(`All snapshots together hold ${size(held)} of data and ${size(metadata)} of metadata.`),
       records('Snapshots', ['Name', 'Folder', 'Date', 'Taken', ''], snapshots.slice(-this.shown).reverse().map(row)),
       snapshots.length > this.shown && button(`Show all ${number(snapshots.length)}`, () => { this.shown = Infinity; this.read(); }),
       command(commandLine('snapshot', 'list', this.path))];
