@@ -186,6 +186,9 @@ class ClusterRestore {
                       policy->text()));
       policy.reset();
     }
+    // An exemption from encryption was not meant for another place.
+    if (to_ != selection_.path && !options_.mirror && image.layout.encryption_key == "")
+      image.layout.encryption_key.reset();
     if (!image.is_directory) {
       if (!around.keeps_versions) drop_version(image);
       if (around.path == "/.users/keys") options_.adapt_key(*pairing.saved);

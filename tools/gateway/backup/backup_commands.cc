@@ -1,5 +1,6 @@
 #include "tools/gateway/backup/backup_commands.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include <fmt/format.h>
@@ -94,7 +95,16 @@ std::string name_of_backup(const BackupRequest& request) {
   return fmt::format("{} to {}", request.path, store);
 }
 
-// Only a backup with --every is recorded, so that a single backup leaves nothing in the status.
+// A backup that never had --every leaves nothing in the status.
+Task<Result<void>> record_end_of_backup(nodes::Client& client, metadata::RecordBackupRun run) {
+  if (run.every_seconds == 0) {
+    CO_TRY(status, co_await procedures::status_with_schedules(client));
+    if (std::ranges::count(status.schedules, run.name, &metadata::Schedule::name) == 0)
+      co_return Result<void>();
+  }
+  co_return co_await procedures::record_backup_run(client, std::move(run));
+}
+
 Task<Result<void>> make_backup(Context context, BackupRequest request) {
   CO_TRY(path, remote_path(request.path));
   request.path = std::move(path);
@@ -111,10 +121,8 @@ Task<Result<void>> make_backup(Context context, BackupRequest request) {
       [&](StoreSession& session) { return store_backup(session, context, request); });
   run.ended = true;
   if (!done) run.failure = done.error().message;
-  if (!request.every.empty())
-    if (const auto recorded = co_await procedures::record_backup_run(context.client, run);
-        !recorded)
-      context.output.note("the cluster has not recorded this run: " + recorded.error().message);
+  if (const auto recorded = co_await record_end_of_backup(context.client, run); !recorded)
+    context.output.note("the cluster has not recorded this run: " + recorded.error().message);
   if (!done || !request.keep) co_return done;
   co_return co_await with_store(
       context.env, context.output, request.store,

@@ -37,6 +37,9 @@ Result<> check_restored_settings(const Tables& tables, const Resolved& place,
   const LayoutInForce layout = layout_below(place.layout, image.layout, place.level());
   TRY_VOID(check_block_sizes(layout.block_bytes, layout.cell_bytes));
   if (!layout.encryption_key.empty()) TRY_VOID(current_key(tables, layout.encryption_key));
+  if (place.entry && place.entry->kind == EntryKind::kDirectory &&
+      tables.layout(place.entry->id).policy == image.layout.policy)
+    return {};
   return image.layout.policy ? placement::check_fits(tables.map(), *image.layout.policy)
                              : Result<>();
 }
