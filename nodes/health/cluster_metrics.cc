@@ -74,7 +74,7 @@ void describe_cluster(const GroupView& group, const ClusterStatus& status, Metri
   metrics.add("dogfs_file_bytes", "The length of all files.", status.file_bytes);
   metrics.add("dogfs_garbage_bytes", "Shards that wait to be deleted.",
               status.counters.garbage_bytes);
-  describe_space(space_ledger(status), metrics);
+  if (has_ledger(status)) describe_space(space_ledger(status), metrics);
   describe_groups(group, metrics);
   describe_schedules(status, metrics);
   describe_master_key(group, metrics);

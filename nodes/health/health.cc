@@ -473,7 +473,7 @@ json status_json(const GroupView& group, const ClusterStatus& status) {
           {"snapshot_held_bytes", counters.held_bytes},
           {"snapshot_metadata_bytes", counters.old_row_bytes},
           {"file_bytes", status.file_bytes},
-          {"space", space_json(space_ledger(status))},
+          {"space", has_ledger(status) ? space_json(space_ledger(status)) : json()},
           {"blocks", counters.blocks},
           {"blocks_to_repair", known(repair.blocks)},
           {"blocks_at_risk", known(repair.at_risk)},

@@ -28,6 +28,10 @@ void add_disks_to_ledger(const placement::ClusterMap& map, SpaceLedger& ledger) 
 
 }  // namespace
 
+bool has_ledger(const ClusterStatus& status) {
+  return status.counters.block_bytes == 0 || status.space.data_bytes > 0;
+}
+
 SpaceLedger space_ledger(const ClusterStatus& status) {
   const metadata::SpaceCounts& counts = status.space;
   SpaceLedger ledger;

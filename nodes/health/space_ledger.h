@@ -57,6 +57,8 @@ inline constexpr LedgerLine kLedgerLines[] = {
     {&SpaceLedger::other, "other", "overhead and other programs"},
 };
 
+// False if the leader has an older build, which sends no sums. Only the disks are known then.
+bool has_ledger(const ClusterStatus& status);
 SpaceLedger space_ledger(const ClusterStatus& status);
 nlohmann::json space_json(const SpaceLedger& ledger);
 void describe_space(const SpaceLedger& ledger, Metrics& metrics);

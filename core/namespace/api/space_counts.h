@@ -17,7 +17,7 @@ struct SpaceCounts {
   // Bytes of blocks in use, without redundancy.
   uint64_t allocated_bytes = 0;  // not committed yet
   uint64_t data_bytes = 0;       // known to be stored
-  uint64_t dead_bytes = 0;       // of data_bytes: no file or snapshot has them
+  uint64_t dead_bytes = 0;       // of data_bytes: no present file has them
   uint64_t snapshot_bytes = 0;   // of data_bytes: only snapshots have them
   // Bytes on disks.
   uint64_t shard_bytes = 0;     // that store data_bytes

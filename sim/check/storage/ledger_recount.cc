@@ -40,28 +40,30 @@ NamedLengths lengths_below(const metadata::Tables& tables, InodeId top) {
   return found;
 }
 
-struct UsedRanges {
-  std::set<std::pair<uint64_t, uint64_t>> ranges;  // begin and end
-  uint64_t cost_permille = 0;
+// Of one block: begin and end, and the raw bytes that a thousand of its bytes need.
+using UsedRanges = std::set<std::tuple<uint64_t, uint64_t, uint64_t>>;
 
-  void add(const metadata::Extent& extent, const placement::Policy& policy) {
-    ranges.emplace(extent.block_offset, extent.block_offset + extent.length);
-    cost_permille = std::max(cost_permille, uint64_t{1000} * policy.width() / policy.data_shards());
+// Returns the bytes of the block that files have.
+uint64_t recount_needed(const UsedRanges& ranges, LedgerRecount& recount) {
+  uint64_t live = 0;
+  for (uint64_t counted = 0; const auto& [begin, end, permille] : ranges) {
+    if (end <= counted) continue;
+    const uint64_t bytes = end - std::max(begin, std::exchange(counted, end));
+    live += bytes;
+    recount.needed_bytes += bytes * permille / 1000;
   }
-  uint64_t needed_bytes() const {
-    uint64_t bytes = 0;
-    for (uint64_t counted = 0; const auto& [begin, end] : ranges)
-      if (end > counted) bytes += end - std::max(begin, std::exchange(counted, end));
-    return bytes * cost_permille / 1000;
-  }
-};
+  return live;
+}
 
-void recount_stored_block(const metadata::BlockRow& block, LedgerRecount& recount) {
+void recount_stored_block(const metadata::BlockRow& block, const UsedRanges& ranges,
+                          LedgerRecount& recount) {
   const bool sealed = block.state == metadata::BlockState::kSealed;
   if (!sealed && !block.unsealed()) return;
   const uint64_t length = sealed ? block.length : block.append->claimed;
   const uint64_t k = block.policy.data_shards();
   recount.data_bytes += length;
+  const uint64_t live = std::min(length, recount_needed(ranges, recount));
+  if (sealed) (ranges.empty() ? recount.snapshot_bytes : recount.dead_bytes) += length - live;
   for (const metadata::ShardRow& shard : block.shards)
     if (sealed ? shard.durable : static_cast<bool>(shard.node))
       recount.shard_bytes += length / k + (length % k == 0 ? 0 : 1);
@@ -76,21 +78,24 @@ LedgerRecount recount_ledger(const metadata::Tables& tables) {
   recount.trash_bytes = trash.all;
   recount.version_bytes = lengths_below(tables, metadata::kRootDirectory).versions - trash.versions;
   std::map<BlockId, UsedRanges> used;
+  std::map<BlockId, metadata::BlockRow> blocks;
   for (auto at = tables.rows().seek(""); at.valid(); at.next()) {
     const metadata::Tag tag = metadata::key::tag_of(at.key());
     if (tag == metadata::Tag::kBlock) {
-      recount_stored_block(*metadata::decode<metadata::BlockRow>(at.value()), recount);
+      blocks[BlockId(metadata::key::id_of(at.key()))] =
+          *metadata::decode<metadata::BlockRow>(at.value());
     } else if (tag == metadata::Tag::kFile) {
       const auto file = *metadata::decode<metadata::FileRow>(at.value());
       for (const metadata::Extent& extent : file.extents)
-        used[extent.block].add(extent, file.policy);
+        used[extent.block].emplace(extent.block_offset, extent.block_offset + extent.length,
+                                   1000 * file.policy.width() / file.policy.data_shards());
     } else if (tag == metadata::Tag::kDirectory) {
       const auto row = *metadata::decode<metadata::DirectoryRow>(at.value());
       if (row.parent && metadata::has_label(row.attributes.labels, metadata::kKeyLabel))
         recount.part_bytes += lengths_below(tables, InodeId(metadata::key::id_of(at.key()))).all;
     }
   }
-  for (const auto& [block, ranges] : used) recount.needed_bytes += ranges.needed_bytes();
+  for (const auto& [id, block] : blocks) recount_stored_block(block, used[id], recount);
   return recount;
 }
 
@@ -99,6 +104,8 @@ std::string find_miscount(const LedgerRecount& recount, const metadata::SpaceCou
        {std::tuple("noncurrent versions", recount.version_bytes, told.version_bytes),
         {"the trash", recount.trash_bytes, told.trash_bytes},
         {"multipart uploads", recount.part_bytes, told.part_bytes},
+        {"snapshots", recount.snapshot_bytes, told.snapshot_bytes},
+        {"dead ranges", recount.dead_bytes, std::max(told.dead_bytes, recount.dead_bytes)},
         {"blocks", recount.data_bytes, told.data_bytes},
         {"shards", recount.shard_bytes, told.shard_bytes}})
     if (counted != said)

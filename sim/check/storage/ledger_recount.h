@@ -19,13 +19,15 @@ struct LedgerRecount {
   uint64_t part_bytes = 0;
   uint64_t data_bytes = 0;
   uint64_t shard_bytes = 0;
-  // Of the ranges of blocks that files have, each range once, under the costliest storage policy
-  // among the block's files.
+  uint64_t snapshot_bytes = 0;
+  uint64_t dead_bytes = 0;
+  // Of the ranges of blocks that files have, each byte once, under the storage policy of a file.
   uint64_t needed_bytes = 0;
 };
 
 LedgerRecount recount_ledger(const metadata::Tables& tables);
-// The first figure that `told` has otherwise; empty if there is none.
+// The first figure that `told` has otherwise; empty if there is none. It may have too few dead
+// bytes: the metadata do not know where the ranges of files overlap.
 std::string find_miscount(const LedgerRecount& recount, const metadata::SpaceCounts& told);
 
 }  // namespace dogfs::sim

@@ -90,8 +90,8 @@ struct SpaceRequest {
   }
 };
 
-void print_ledger(Output& output, const SpaceRequest& request, const nodes::SpaceLedger& ledger,
-                  uint64_t servers) {
+void print_disks(Output& output, const SpaceRequest& request, const nodes::SpaceLedger& ledger,
+                 uint64_t servers) {
   constexpr auto kRight = Table::Align::kRight;
   Table disks(
       {{"SIZE", kRight}, {"USED", kRight}, {"FREE", kRight}, {"USED", kRight}, {"DISKS OF"}});
@@ -100,8 +100,11 @@ void print_ledger(Output& output, const SpaceRequest& request, const nodes::Spac
              fmt::format("{}%", ledger.used / (ledger.capacity / 100 + 1)),
              counted(servers, "chunk server")});
   disks.print(output);
+}
+
+void print_ledger(Output& output, const SpaceRequest& request, const nodes::SpaceLedger& ledger) {
   output.line("");
-  Table lines({{"USED", kRight}, {"AS"}});
+  Table lines({{"USED", Table::Align::kRight}, {"AS"}});
   for (const nodes::LedgerLine& line : nodes::kLedgerLines)
     if (const uint64_t bytes = ledger.*line.bytes; bytes > 0 || !line.deducted)
       lines.add({(line.deducted ? "-" : "") + request.size(bytes), std::string(line.title)});
@@ -142,10 +145,12 @@ Task<Result<void>> show_space(Context context, SpaceRequest request) {
           {"policy", policy.text()},
           {"room_bytes", room.bytes}};
   for (const nodes::LedgerLine& line : nodes::kLedgerLines)
-    row.emplace_back(fmt::format("{}_bytes", line.kind), ledger.*line.bytes);
+    if (nodes::has_ledger(status))
+      row.emplace_back(fmt::format("{}_bytes", line.kind), ledger.*line.bytes);
   Output& output = context.output;
   show_row(output, row);
-  print_ledger(output, request, ledger, servers);
+  print_disks(output, request, ledger, servers);
+  if (nodes::has_ledger(status)) print_ledger(output, request, ledger);
   if (!silent.empty())
     output.line(fmt::format("no answer comes from {}: not counted above", fmt::join(silent, ", ")));
   if (servers > 1 && placement::FailureDomains(status.map).one_machine())

@@ -145,14 +145,16 @@ class AgingLoad final : public WorkloadRun {
   Task<std::string> look_at_ledger(nodes::Client& client) {
     const auto status = co_await client.cluster_status();
     if (!status) co_return "df fails: " + status.error().message;
-    const std::string wrong =
-        find_miscount(recount_ledger(census_.state().tables()), status->space);
+    const LedgerRecount recount = recount_ledger(census_.state().tables());
+    const std::string wrong = find_miscount(recount, status->space);
     if (!wrong.empty()) co_return wrong;
     const nodes::SpaceLedger ledger = nodes::space_ledger(*status);
     const uint64_t used = ledger.used / cluster_.shape().disks;
     const uint64_t explained = ledger.used + ledger.absent - ledger.other;
     const uint64_t raw = raw_bytes();
     figures_["aging_df_used_bytes"] = used;
+    figures_["aging_dead_bytes"] = recount.dead_bytes;
+    figures_["aging_df_dead_bytes"] = ledger.dead;
     figures_["aging_df_explained_bytes"] = explained;
     const uint64_t apart = std::max({used, explained, raw}) - std::min({used, explained, raw});
     if (apart <= raw * kLedgerErrorPercentMax / 100 + fixed_bytes_) co_return "";
