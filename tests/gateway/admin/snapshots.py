@@ -52,11 +52,11 @@ class Snapshots(BucketCase):
         key = self.bucket + "/key"
         self.s3(self.root, "PUT", key, b"old", x_amz_acl="public-read", x_amz_tagging="open=yes")
         then = self.take() + "/key"
-        reader = self.user(statement("Allow", "s3:GetObject", key[1:]))
-        by_acl = self.user(statement("Allow", "s3:GetObject", then[1:]))
-        by_tag = self.user(statement("Allow", "s3:GetObject", "*",
+        reader = self.user(statement("Allow", "GetObject", key[1:]))
+        by_acl = self.user(statement("Allow", "GetObject", then[1:]))
+        by_tag = self.user(statement("Allow", "GetObject", "*",
                                      StringEquals={"s3:ExistingObjectTag/open": "yes"}))
-        denied = self.user_denied(statement("Deny", "s3:GetObject", key[1:]))
+        denied = self.user_denied(statement("Deny", "GetObject", key[1:]))
         self.s3(by_acl.s3, "GET", key)
         self.s3(self.root, "DELETE", key, status=204)
         self.s3(reader.s3, "GET", then)

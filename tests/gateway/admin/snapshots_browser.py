@@ -12,7 +12,7 @@ class Snapshots(ConsoleCase):
         self.page.get_by_role("link", name="Snapshots").click()
         expect(self.page.get_by_role("table", name="Schedules")).to_contain_text("7d")
         self.press("Take a snapshot…")
-        self.dialog.get_by_label("Name").fill("monday")
+        self.dialog.get_by_role("textbox", name="Name").fill("monday")
         self.assertEqual(self.confirm("Take snapshot"), "dogfs snapshot create /photos monday")
         self.store("/photos/2026/<b>dog.txt", content=b"new")
         self.page.get_by_role("link", name="monday").click()
