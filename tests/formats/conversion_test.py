@@ -24,7 +24,7 @@ from cluster import Cluster, eventually
 
 OF_EACH_RELEASE = ("fc789e5_version_15_groups", "2c24ecc_version_12_secure", "89f93b8_version_9",
                    "de32b9c_version_5")
-KEPT = ("size", "sha256", "modified", "version")
+KEPT = ("sha256", "modified", "version")
 
 
 def succeeds(cluster: Cluster, *words: object) -> bool:

@@ -11,6 +11,7 @@
 #include "core/namespace/api/posix/acl.h"
 #include "nodes/client/byte_copy.h"
 #include "nodes/client/encryption/plain_moves.h"
+#include "nodes/client/procedures/conversions.h"
 #include "nodes/client/procedures/directories.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/stored_policy.h"
@@ -114,6 +115,14 @@ Task<> add_holes_and_device(nodes::Client& client, std::string path,
   if (status.data_bytes < status.length) row["hole_bytes"] = status.length - status.data_bytes;
 }
 
+// Only administrators are told.
+Task<bool> is_being_converted(nodes::Client& client, std::string path) {
+  const auto all = co_await procedures::list_conversions(client);
+  co_return all&& std::ranges::any_of(all->conversions, [&](const auto& tree) {
+    return tree.path == "/" || path.starts_with(tree.path + '/');
+  });
+}
+
 Task<Result<void>> show_path(Context context, bool& first, std::string path) {
   CO_TRY(found, co_await context.client.stat(path));
   json row = stat_row(path, found.attributes);
@@ -123,6 +132,8 @@ Task<Result<void>> show_path(Context context, bool& first, std::string path) {
     const auto stored = co_await nodes::find_stored_policy(context.client, path);
     if (stored && stored->weakest) row["policy"] = stored->weakest->text();
     if (stored && stored->is_weak()) row["weaker_than"] = stored->demanded->text();
+    if (row.contains("weaker_than") && co_await is_being_converted(context.client, path))
+      row["converting"] = true;
   }
   Output& output = context.output;
   output.object(row);

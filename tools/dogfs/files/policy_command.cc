@@ -210,10 +210,12 @@ Table layout_table(const json& row) {
   const auto from = [&](const char* key) { return "from " + printable(row.at(key)); };
   Table table(std::vector<Table::Column>(3));
   table.add({"path", printable(row.at("path"))});
-  table.add({"policy", row.at("policy").get<std::string>(),
-             row.contains("weaker_than")
-                 ? "weaker than its directory's " + printable(row.at("weaker_than"))
-                 : from("policy_from")});
+  std::string remark = from("policy_from");
+  if (row.contains("weaker_than"))
+    remark = row.contains("converting")
+                 ? "not converted yet; see: dogfs admin conversions"
+                 : "weaker than its directory's " + printable(row.at("weaker_than"));
+  table.add({"policy", row.at("policy").get<std::string>(), remark});
   table.add({"block", size_text(row.at("block_bytes")), from("block_from")});
   table.add({"cell", size_text(row.at("cell_bytes")), from("cell_from")});
   table.add({"content", row.at("content").get<std::string>(), from("content_from")});
