@@ -75,7 +75,7 @@ Response restore_directory(Tables& tables, const EntryContext& entry,
   TRY_VOID(check_restored_settings(tables, place, image));
   const bool exists = place.entry && place.entry->kind == EntryKind::kDirectory;
   if (!exists) {
-    if (place.entry && operation.mode != RestoreMode::kMirror)
+    if (place.entry && (operation.mode != RestoreMode::kMirror || place.name == kOwnObject))
       return fail(Code::kExists, "{} is a file, and the backup has a directory; move the file away",
                   shown(operation.path));
     TRY_VOID(check_room(tables, place, operation.path));
@@ -87,6 +87,9 @@ Response restore_directory(Tables& tables, const EntryContext& entry,
   row.attributes = image.attributes;
   if (row.parent == kRootDirectory)
     keep_bucket_labels(tables, id, old.attributes.labels, row.attributes.labels);
+  // Otherwise the directory would be a second null version of its key.
+  if (row.parent && row.parent != kRootDirectory && tables.version_id(id, kLastPiece, kNullVersion))
+    set_label(row.attributes.labels, LabelKind::kXattr, kImpliedLabel, "");
   row.modified = image.modified;
   row.set_layout(image.layout);
   if (row != old) tables.put(id, row);
@@ -194,7 +197,8 @@ Response remove_restored(Tables& tables, const EntryContext& entry, const Restor
     return remove_restored_file(tables, entry, place.parent(), place.name, operation.path);
   const InodeId id = place.entry->id;
   const auto first = tables.next_entry(id, "");
-  const bool has_own = first && first->name == kOwnObject && first->dentry.kind == EntryKind::kFile;
+  const bool has_own = place.name != kOwnObject && first && first->name == kOwnObject &&
+                       first->dentry.kind == EntryKind::kFile;
   if ((first && (!has_own || tables.next_entry(id, kOwnObject))) ||
       (!versioned_place(tables, operation.path, true) && tables.first_entry(id, kDormantSign)))
     return fail(Code::kPrecondition, Reason::kNotEmpty, "the directory {} is not empty",

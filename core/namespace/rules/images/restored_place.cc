@@ -73,9 +73,11 @@ Result<> RestoredPlace::find_among_versions(const Tables& tables) {
                 shown(restored_->path));
   id_ = Version{.row = {.attributes = attributes_}}.id();
   auto twin = key_->parent() ? History(tables, *key_).find(id_) : std::nullopt;
-  // A directory that stands for its own key has no name to give up, and may hide a null version.
-  if (twin && twin->is_directory())
-    twin = History(tables, KeyHome{key_->parent(), key_->name()}).find(id_);
+  // A directory that somebody made is the null version of its own key, unless a file hides that.
+  if (twin && twin->is_directory()) twin.reset();
+  if (restored_->sequence != 0 && id_ == kNullVersion && key_->parent() &&
+      home_of(tables, *key_).directory_counts && !tables.implied(key_->parent()))
+    return fail(Code::kExists, "{} already has the version null", shown(restored_->path));
   if (mirrors()) {
     replaced_ = std::move(twin);
   } else if (restored_->sequence != 0 && twin) {

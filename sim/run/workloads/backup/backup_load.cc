@@ -258,10 +258,9 @@ void redraw_with_backups(uint64_t seed, Scenario& scenario) {
     return fault.kind == FaultKind::kDiskFull && fault.exempt;
   };
   if (seed % 16 != 5 || shape.older_build || shape.version || shape.groups.upgrade_at ||
-      shape.groups.names > 0 || scenario.drill != Drill::kNone ||
-      std::ranges::any_of(scenario.faults, fills))
+      shape.groups.names > 0 || std::ranges::any_of(scenario.faults, fills))
     return;
-  scenario.backup_every = 1500ms;
+  scenario.backup_every = 1s;
 }
 
 std::vector<Mutant> backup_mutants() {
