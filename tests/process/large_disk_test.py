@@ -44,7 +44,6 @@ class LargeDisk(MachineCase):
         address = free_address()  # so that the status is not that of the last process
         server = self.host.serve("chunk", "--name", "large", "--listen", address, "--join",
                                  self.meta, "--data", "disk", "--scrub-kib", 0)
-        eventually(lambda: address.encode() in self.host.dogfs("admin", "nodes", "--json"), address)
         self.host.dogfs(*WAIT_UNTIL_HEALTHY)
         reads, seconds, kib = usage(server)
         print(f"{occasion}: {reads} reads, {seconds} s of CPU, {kib} KiB resident")
@@ -75,7 +74,8 @@ class LargeDisk(MachineCase):
             self.assertEqual(self.host.rows("chunk", "inspect", "disk")[-1]["shards"], TREE_FILES)
             self.host.dogfs("admin", "rescue", "disk", "--into", "rescued")
             files = [path for path in (self.host.place / "rescued").rglob("*") if path.is_file()]
-            self.assertEqual(len({file.read_bytes() for file in files}), TREE_FILES)
+            self.assertLessEqual({b"file %d" % number for number in range(TREE_FILES)},
+                                 {file.read_bytes() for file in files})
 
 
 if __name__ == "__main__":

@@ -68,6 +68,10 @@ class ClockDrill {
                          [work, this](Desk desk) { return (this->*work)(desk); });
   }
 
+  int64_t true_seconds() {
+    return stage_.world().wall_start().seconds() + stage_.world().now().time_since_epoch() / 1s;
+  }
+
   Task<> serve_gateway(Env& env) {
     nodes::GatewayOptions options;
     options.listen = stage_.cluster().gateway_address(gateway_.name());
@@ -116,8 +120,7 @@ class ClockDrill {
     CO_TRY_VOID(co_await put(desk, fmt::format("/dated/put-{}", rounds_)));
     CO_TRY_VOID(co_await desk.client.change_objects(
         metadata::BeginMultipart{.name = {{"dated"}, "upload"}, .labels = {}, .nonce = rounds_}));
-    const int64_t now =
-        stage_.world().wall_start().seconds() + stage_.world().now().time_since_epoch() / 1s;
+    const int64_t now = true_seconds();
     const metadata::RetentionRequest lock{.mode = metadata::RetentionMode::kCompliance,
                                           .until = now + kDrilledLifeSeconds,
                                           .asked_at = now + gateway_.wall_offset() / 1s};
@@ -141,14 +144,18 @@ class ClockDrill {
   }
 
   static Task<Result<size_t>> count_expiring(Desk desk) {
-    CO_TRY(files, co_await desk.client.list("/dated", "", 100));
+    CO_TRY(files, co_await desk.client.ask_objects<metadata::KeyListing>(
+                      metadata::ObjectsQuery{{"dated"}, {}}));
     CO_TRY(begun, co_await desk.client.ask_objects<metadata::KeyListing>(
                       metadata::UploadsQuery{{"dated"}, {}}));
-    co_return files.listing.entries.size() + begun.uploads.size();
+    co_return files.objects.size() + begun.uploads.size();
   }
 
   Task<Result<void>> check_kept(Desk desk) {
     co_await desk.env.sleep(kSweptWithin);
+    CO_TRY(time, co_await desk.client.cluster_time());  // by which backups are pruned
+    if (const int64_t ahead = time.trusted.seconds() - true_seconds(); ahead > 2)
+      co_return fail(Code::kInvalid, "the trusted time is {} s ahead", ahead);
     CO_TRY(expiring, co_await count_expiring(desk));
     CO_TRY(trash, co_await desk.client.list("/.trash", "", 100));
     if (expiring != 3 * rounds_ || trash.listing.entries.size() != rounds_)
