@@ -20,6 +20,7 @@ constexpr Duration kCalmUntil = 10s;
 constexpr Duration kServiceSettlesWithin = 12s;
 constexpr Duration kServiceJudgedFor = 10s;
 constexpr uint64_t kServedPercentMin = 50;
+constexpr uint64_t kHandedOverPercentMin = 70;
 constexpr uint32_t kSpareServers = 3;  // two may limp
 // Three of so many runs have a fixed theme.
 constexpr uint64_t kServiceThemes = 12;
@@ -176,12 +177,12 @@ Scenario draw_service_scenario(uint64_t seed) {
     scenario.faults = {{.at = kCalmUntil,
                         .kind = FaultKind::kSlowProcessor,
                         .victim = "metadata:leader",
-                        .amount = random.fork("processor").between(150, 250)}};
+                        .amount = random.fork("processor").between(70, 110)}};
   ServiceLimit& limit = scenario.expect.service.emplace_back();
   limit.fault_at = scenario.faults.back().at;
   limit.settle = kServiceSettlesWithin;
   limit.each_client = true;
-  limit.rate_percent_min = kServedPercentMin;
+  limit.rate_percent_min = theme == kSlowProcessorTheme ? kHandedOverPercentMin : kServedPercentMin;
   scenario.faults_until = *limit.fault_at + kServiceSettlesWithin + kServiceJudgedFor;
   // Every eighth seed comes here. A killed relay refuses connections; one without power is mute.
   const FaultKind death = seed / 8 % 2 == 1 ? FaultKind::kKill : FaultKind::kPowerLoss;
