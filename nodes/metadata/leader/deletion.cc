@@ -117,6 +117,7 @@ void Deletion::queue_new_garbage() {
       return;
     }
     BlockId block = changed_.take();
+    if (swept_ && block > *swept_) continue;  // the pass will come to it
     if (!block) swept_ = block = garbage().waiting().next(*swept_);
     if (!block) swept_.reset();
     for (const Waiting& waiting : waiting_in(block)) queue(waiting, known_since(waiting));

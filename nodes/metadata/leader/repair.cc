@@ -19,6 +19,7 @@ namespace {
 
 constexpr int kLooksWhileBusy = 5;  // the loop runs this many times as often while tasks are out
 constexpr int kRestPerSurvey = 4;   // times as long as the survey took
+constexpr Duration kSurveyRestMax = 30s;
 constexpr size_t kLookedAtPerTurn = 4096;
 constexpr size_t kLookedAtPerHeartbeat = 128;
 constexpr uint32_t kFailingAfter = 2;  // attempts
@@ -146,7 +147,7 @@ uint64_t Repair::server_signs() const {
 bool Repair::survey_due() const {
   if (!surveyed_at_) return true;
   const Duration since = env_.now() - *surveyed_at_;
-  if (since < kRestPerSurvey * survey_took_) return false;
+  if (since < std::min(kRestPerSurvey * survey_took_, kSurveyRestMax)) return false;
   if (servers_changed_) return true;
   const bool lacks_room = !found_.without_room.empty();
   if (lacks_room && group_.state().cluster_map().version() != map_seen_) return true;

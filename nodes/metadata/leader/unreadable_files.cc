@@ -28,7 +28,7 @@ Task<> UnreadableFiles::turn(Term term) {
   if (blocks == blocks_ || (!blocks.empty() && env_.now() < next_scan_)) co_return;
   const Instant begun = env_.now();
   co_await find(term, std::move(blocks));
-  next_scan_ = env_.now() + kRestPerScan * (env_.now() - begun);
+  next_scan_ = env_.now() + std::min<Duration>(kRestPerScan * (env_.now() - begun), 1min);
 }
 
 Task<> UnreadableFiles::find(Term term, std::set<BlockId> blocks) {
