@@ -173,7 +173,9 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     Lane& lane = registered->lanes.try_emplace(way.group(), env_).first->second;
     if (!registered->has_room(lane)) {
       if (co_await way.wait(lane.room)) continue;
-      co_return fail(Code::kUnavailable,
+      Error cause{Code::kUnavailable, {}};
+      if (route) cause = {Code::kUnavailable, {}, Reason::kNoGroupLeader, way.group().value};
+      co_return fail(Code::kUnavailable, cause,
                      "no {} answered the earlier requests of this client within {} ms; see: dogfs "
                      "status",
                      calls_.leader_in_words(way.group()), to_ms(limit_));
