@@ -140,6 +140,10 @@ class Snapshots(MachineCase):
                 {row["path"].removeprefix(self.path): row["change"]
                  for row in self.snapshot("diff", "one", *later)},
                 {"/a/file": "modified", "/link": "modified", "/gone": "removed", "/come": "added"})
+        self.files.remove(self.path + "/a", recursive=True)
+        for below, changes in ("/a", ["removed"] * 2), ("/link", ["modified"]), ("/same", []):
+            rows = self.snapshot("diff", "one", below=below)
+            self.assertEqual([row["change"] for row in rows], changes)
         self.assertEqual([row["name"] for row in self.snapshot("list")], ["one", "two"])
 
     def test_readers_see_the_old_files(self):
@@ -198,7 +202,8 @@ class Snapshots(MachineCase):
         self.assertLess(before, set(xml_values(s3("GET", "/vault?versions"), "VersionId")))
         self.assertEqual(self.snapshot("restore", "s")[-1]["files"], 0)
         self.snapshot("restore", "s", "--to", "/copy")
-        self.assertEqual([s3("GET", "/copy/" + key).headers["x-amz-meta-dog"] for key in keys], keys)
+        self.assertEqual([s3("GET", "/copy/" + key).headers["x-amz-meta-dog"] for key in keys],
+                         keys)
         self.assertRaises(Refused, s3, "GET", "/copy?object-lock")
 
     def test_encryption_names_old_bytes(self):

@@ -41,7 +41,8 @@ class RemoteWalk {
       ++busy_;
       auto listed = co_await list(directory);
       --busy_;
-      const bool removed = !listed && listed.error().is(Code::kNotFound) && !directory.empty();
+      const bool removed = !listed && listed.error().is(Code::kNotFound) && !directory.empty() &&
+                           !listed.error().is(Reason::kNoSnapshot);
       if (!listed && !removed) failure_ = std::move(listed).error();
       changed_.notify();
     }

@@ -120,7 +120,7 @@ class SnapshotRestorer {
     if (done_.failures++ == 0) done_.failure = error;
     request_.on_failure(error);
     // One unreadable file must not keep the other files from being restored.
-    if (error.is(Code::kUnknown) ||
+    if (error.is(Code::kUnknown) || error.is(Reason::kNoSnapshot) ||
         (error.is(Code::kUnavailable) && !co_await image_if_any(now_, pair.paths.to)))
       stopped_ = true;
   }

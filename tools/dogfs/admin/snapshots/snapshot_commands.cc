@@ -134,14 +134,21 @@ Task<Result<void>> gather_snapshot_change(std::vector<metadata::SnapshotChange>&
 // Prints only after its own snapshot is deleted, because a closed pipe ends the program.
 Task<Result<void>> diff_with_present(Context context, std::string path,
                                      metadata::SnapshotNumber earlier) {
-  CO_TRY(now,
-         co_await procedures::create_dated_snapshot(context.env, context.client, {path, "diff"}));
+  std::string directory = path;
+  for (; directory != "/"; directory = parent_path(directory)) {
+    const auto found = co_await context.client.attributes(directory);
+    if (found && found->kind == metadata::EntryKind::kDirectory) break;
+    if (!found && !found.error().is(Code::kNotFound) && !found.error().is(Code::kPrecondition))
+      co_return fail(found.error());
+  }
+  CO_TRY(now, co_await procedures::create_dated_snapshot(context.env, context.client,
+                                                         {directory, "diff"}));
   std::vector<metadata::SnapshotChange> all;
   const auto compared = co_await nodes::diff_tree_snapshots(
       context.client, path, earlier, now.number,
       [&](auto change) { return gather_snapshot_change(all, std::move(change)); });
   if (!co_await nodes::delete_tree_snapshot(context.client, now.number))
-    context.output.note(fmt::format("snapshot {} of {} may remain; delete it", now.name, path));
+    context.output.note(fmt::format("snapshot {} of {} may remain; delete it", now.name, now.path));
   CO_TRY_VOID(compared);
   for (auto& change : all)
     CO_TRY_VOID(co_await print_snapshot_change(context.output, std::move(change)));

@@ -19,7 +19,7 @@ function scheduleList(schedules) {
     return failure ? state('soon', 'failed') : state('fine', 'ok');
   };
   const row = (one) => [named(one.name), one.kind, one.every_seconds ? duration(one.every_seconds) : '–', one.keep || (one.kind === 'backup' ? '–' : 'all'),
-    one.succeeded ? date(one.succeeded) : 'never', [verdict(one), one.failure && quiet(sentence(one.failure))]];
+    one.succeeded ? date(one.succeeded) : 'never', h('div', {}, verdict(one), one.failure && quiet(sentence(one.failure)))];
   return [records('Schedules', ['Of', 'Kind', 'Every', 'Keeps', 'Last success', 'State'], schedules.map(row)), command('dogfs snapshot schedule')];
 }
 
@@ -42,10 +42,10 @@ export class Snapshots {
   list({ snapshots, held_bytes: held, metadata_bytes: metadata }) {
     if (snapshots.length === 0) return [quiet('There is no snapshot yet.'), command(commandLine('snapshot', 'create', this.path, 'monday'))];
     const deeper = ({ path }) => (path.length > this.path.length ? path : this.path);
-    const row = (one) => [user.root ? h('a', { href: placeInSnapshot(deeper(one), { of: one.path, name: one.name }) }, one.name) : one.name,
-      named(one.path), date(one.created), [origins[one.origin], one.keep_until && quiet('Kept until ', date(one.keep_until))],
+    const row = (one) => [user.root ? h('a', { href: placeInSnapshot(deeper(one), { of: one.path, name: one.name }) }, named(one.name)) : named(one.name),
+      named(one.path), date(one.created), h('div', {}, origins[one.origin], one.keep_until && quiet('Kept until ', date(one.keep_until))),
       rowButton('Delete', `snapshot ${one.name} of ${one.path}`, () => this.remove(one))];
-    return [quiet(`All snapshots together hold ${size(held)} of data and ${size(metadata)} of metadata.`),
+    return [quiet(`Beyond the present files, all snapshots together take ${size(held)} of data and ${size(metadata)} of metadata.`),
       records('Snapshots', ['Name', 'Folder', 'Date', 'Taken', ''], snapshots.slice(-this.shown).reverse().map(row)),
       snapshots.length > this.shown && button(`Show all ${number(snapshots.length)}`, () => { this.shown = Infinity; this.read(); }),
       command(commandLine('snapshot', 'list', this.path))];
