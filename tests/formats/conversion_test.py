@@ -9,6 +9,7 @@ the speed of a conversion of so many MiB with that of their repair.
 
 import argparse
 import contextlib
+import json
 import os
 import pathlib
 import shutil
@@ -32,6 +33,12 @@ def succeeds(cluster: Cluster, *words: object) -> bool:
         cluster.dogfs(*words)
         return True
     return False
+
+
+def figure_of(cluster: Cluster, figure: str, *command: str) -> typing.Any:
+    """Whatever the exit code, which tells the health."""
+    with cluster.start(*command, "--json", stdout=subprocess.PIPE) as process:
+        return json.loads(process.communicate()[0])[figure]
 
 
 def grow_to_nine(cluster: Cluster, stack: contextlib.ExitStack) -> None:
@@ -99,19 +106,19 @@ def compare_rates(cluster: Cluster, mib: int, stack: contextlib.ExitStack) -> No
         cluster.dogfs("put", "-", f"/{number}", given=content)
     time.sleep(2)  # background work gives way for a second after a client's last call
 
-    def seconds_until_none(figure: str) -> float:
+    def seconds_until_none(figure: str, *command: str) -> float:
         begun = None
-        while (left := cluster.status("cluster")[0][figure]) or begun is None:
+        while (left := figure_of(cluster, figure, *command)) or begun is None:
             begun = begun or (time.monotonic() if left else None)
             time.sleep(0.05)
         return time.monotonic() - begun
 
     cluster.dogfs("admin", "policy", "/", "--policy", "rs-6-3", "--existing")
-    conversion = seconds_until_none("converting_blocks")
+    conversion = seconds_until_none("blocks_left", "admin", "conversions")
     cluster.control("kill", "chunk-9")
     shutil.rmtree(cluster.directory / "chunk-9" / "data")
     cluster.control("start", "chunk-9", "--replace-lost")
-    repair = seconds_until_none("blocks_to_repair")
+    repair = seconds_until_none("blocks_to_repair", "status")
     print(f"blocks read: conversion {mib / conversion:.0f} MiB/s, repair {mib / repair:.0f} MiB/s")
     print(f"shards written: conversion {1.5 * mib / conversion:.0f} MiB/s, "
           f"repair {mib / 6 / repair:.0f} MiB/s")

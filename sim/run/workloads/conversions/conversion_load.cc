@@ -217,11 +217,12 @@ class ConversionLoad final : public WorkloadRun {
   bool verified_ = false;
 };
 
-// The model of concatenations knows a file as inline for ever, so those runs keep such files.
+// The model of concatenations knows a file as inline for ever, so runs with cold files have none.
+// Smaller files pay for the time that the conversions take.
 void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
   Random random = Random(seed).fork("conversions");
   ClusterShape& shape = scenario.cluster;
-  const auto is_large = [](const Workload& load) { return load.size_max > 256 << 10; };
+  const auto is_large = [](const Workload& load) { return load.size_min > 32 << 10; };
   if (shape.older_build || shape.groups.names > 0 ||
       std::ranges::any_of(scenario.workload, is_large) || !random.chance(1, 7))
     return;
@@ -229,8 +230,12 @@ void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
   shape.append_idle = 2s;
   shape.deletion_grace = std::min(shape.deletion_grace, draw_duration(random, 1s, 4s));
   shape.compact_after = std::min(shape.compact_after, draw_duration(random, 500ms, 2s));
-  if (std::ranges::none_of(scenario.workload, [](auto& load) { return load.mix.concatenate > 0; }))
-    shape.cold_after = draw_duration(random, 1s, 5s);
+  for (Workload& load : scenario.workload)
+    load.size_max = std::min<uint64_t>(load.size_max, 32 << 10);
+  if (random.chance(1, 2)) return;
+  for (Workload& load : scenario.workload) load.mix.concatenate = 0;
+  shape.inline_bytes = 4096;
+  shape.cold_after = draw_duration(random, 1s, 5s);
 }
 
 std::vector<Mutant> rewriter_mutants() {

@@ -196,6 +196,28 @@ TEST_CASE("a recoding is refused once its mark has changed, its file has gone, o
   CHECK(check_invariants(*copy_through_snapshot(fs.machine, 100)).has_value());
 }
 
+TEST_CASE("rows from before a recoding adopt its shards, and never order them deleted") {
+  Rewriting fs;
+  fs.set_policy("/a", "rs-2-1");
+  fs.done(fs.put("/a/f", {10}));
+  const BlockId block = fs.block_of("/a/f").block;
+  StateMachine earlier = *copy_through_snapshot(fs.machine, 1000);
+  fs.set_policy("/a", "rs-4-2");
+  fs.step("/a");
+  const PlacedBlock next = std::get<ConversionBegun>(fs.done(fs.begin(block))).next;
+  SUBCASE("before its mark") { fs.machine = std::move(earlier); }
+  SUBCASE("while it ran") {}
+  fs.done(fs.lead(RaiseIncarnation{Incarnation(2)}));
+  if (fs.row(block).converts_to) fs.done(fs.begin(block));
+  CHECK(fs.machine.formers({}, 10).empty());
+  AdoptConversion found{10, {}};
+  for (const PlacedShard& shard : next.shards)
+    found.shards.push_back({block, shard.index, next.generation, kFirstPlacement, shard.node, 1});
+  fs.done(fs.lead(found));
+  CHECK_EQ(fs.row(block).generation, next.generation);
+  CHECK_EQ(fs.row(block).policy.text(), "rs-4-2");
+}
+
 TEST_CASE("a conversion that was started again is not ended by the earlier run") {
   Rewriting fs;
   fs.done(fs.ask(ConvertTree{"/", 5}));
