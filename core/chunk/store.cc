@@ -281,7 +281,10 @@ Task<Result<void>> Store::publish(ShardWriter& writer, ShardFacts facts) {
     co_return fail(Code::kPrecondition, "a higher generation than {} is here", describe(name));
   CO_TRY_VOID(co_await check_same_content(facts));
   // A file in a batch is never replaced there, so that the index stays true.
-  if (shards_.contains(name)) CO_TRY_VOID(co_await move_file(name, kNoBatch));
+  if (shards_.contains(name)) {
+    CO_TRY_VOID(co_await move_file(name, kNoBatch));
+    shards_[name] = {.writing = ++last_writing_, .seen = looks_};  // a failed rename may happen
+  }
   const auto renamed = co_await rename_durably(writer.temporary_, name);
   open_shards_.drop(name);
   if (renamed) {

@@ -107,7 +107,7 @@ Task<> use_moving_shard(Env& env, Store& store, uint64_t block) {
 }
 
 Task<> keep_tending(Store& store) {
-  for (;; co_await store.batches_due().wait()) CHECK(co_await store.tend_batches(2));
+  for (;; co_await store.batches_due().wait()) (co_await store.tend_batches(2)).value();
 }
 
 Task<> use_all_moving_shards(Env& env) {
