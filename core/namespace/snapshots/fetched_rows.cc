@@ -156,8 +156,8 @@ SnapshotNameCursor::SnapshotNameCursor(const Tables& tables, SnapshotNumber snap
 }
 
 void SnapshotNameCursor::next() {
-// Most scans want only the first name, so the step behind a name is made late.
-if (present_.valid() && present_.key() == key_) present_.next();
+  // Most scans want only the first name, so the step behind a name is made late.
+  if (present_.valid() && present_.key() == key_) present_.next();
   const auto has_old = [this] { return old_.valid() && old_.key() < old_end_; };
   key_ = has_old() ? key::old_key_of(old_.key()).key : "";
   value_.clear();

@@ -144,9 +144,20 @@ class SnapshotLoad final : public WorkloadRun {
     if (!stopping_) (void)co_await change(desk);
   }
 
-  Task<> keep_appending(Env& env, nodes::Appender& file) {
+  static Task<Result<std::unique_ptr<nodes::Appender>>> open_log(Desk desk, std::string path) {
+    const metadata::Label fill{.name = std::string(kFillLabel), .value = "r"};
+    co_return co_await desk.client.open_append(path,
+                                               {.attributes = {.labels = {fill}}, .limit = 5s});
+  }
+
+  // The late log is opened while the leader awaits the first log's seal, and is open at the cut.
+  Task<> keep_appending(Desk desk, nodes::Appender& file) {
+    co_await desk.env.sleep(30ms);
+    const auto late = co_await open_log(desk, top_ + "/late-log");
+    if (late) (void)co_await (*late)->append(Buffer::copy("r"));
     for (Duration pause = 1ms; taking_ && co_await file.append(Buffer::copy("r")); pause += 10ms)
-      co_await env.sleep(pause);
+      co_await desk.env.sleep(pause);
+    if (late) (void)co_await desk.client.close_appends((*late)->file());
   }
 
   void hold_up_leaders(std::string_view point, Duration time) {
@@ -198,18 +209,17 @@ class SnapshotLoad final : public WorkloadRun {
 
   Step take_beside_appends(Desk desk) {
     const std::string path = top_ + "/log";
-    CO_TRY(file,
-           co_await desk.client.open_append(
-               path, {.attributes = {.labels = {{.name = std::string(kFillLabel), .value = "r"}}},
-                      .limit = 5s}));
+    CO_TRY(file, co_await open_log(desk, path));
     CO_TRY(offset, co_await file->append(Buffer::copy("r")));
-    CO_TRY_VOID(co_await take_beside(desk, top_, keep_appending(desk.env, *file)));
+    CO_TRY_VOID(co_await take_beside(desk, top_, keep_appending(desk, *file)));
     CO_TRY(then, kept_.back().then->stat(path));
     if (then.length <= offset && unsealed_files_ == 0)
       run_.violations.add(Oracle::kTreeSnapshot, "a snapshot lacks a record from before its call");
     ++tally_["tree_snapshots_of_appends"];
     const auto past = desk.client.at_snapshot(kept_.back().number);
     CO_TRY_VOID(co_await judge_filled_file(*past, path, then, run_.violations));
+    if (const auto late = kept_.back().then->stat(top_ + "/late-log"))
+      CO_TRY_VOID(co_await judge_filled_file(*past, top_ + "/late-log", *late, run_.violations));
     co_return co_await desk.client.close_appends(file->file());
   }
 
