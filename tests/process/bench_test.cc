@@ -145,6 +145,19 @@ TEST_CASE("the benchmark of removal samples puts before and during a removal") {
   CHECK(!fs::exists(place));
 }
 
+TEST_CASE("the benchmark of snapshots compares puts and sees the rows released") {
+  const TemporaryDirectory scratch;
+  const std::string place = scratch / "place";
+  const Outcome bench = run(scratch, {"bench", "snapshots", "--dir", place, "--snapshots", "2",
+                                      "--rounds", "1", "--puts", "8", "--json"});
+  INFO(bench.out, bench.err);
+  REQUIRE_EQ(bench.exit_code, 0);
+  const auto lines = bench.lines();
+  CHECK(lines.front().at("cpu_ratio") > 0);
+  CHECK(lines.back().at("old_rows") >= 8);
+  CHECK(!fs::exists(place));
+}
+
 TEST_CASE("the benchmark of growth creates files and restarts a server") {
   const TemporaryDirectory scratch;
   const std::string place = scratch / "place";

@@ -16,6 +16,7 @@
 #include "tools/bench/metadata/meta_bench.h"
 #include "tools/bench/metadata/namespace_bench.h"
 #include "tools/bench/metadata/removal_bench.h"
+#include "tools/bench/metadata/snapshots_bench.h"
 #include "tools/bench/mount_bench.h"
 #include "tools/bench/python_bench.h"
 #include "tools/bench/repair_bench.h"
@@ -266,6 +267,22 @@ void add_removal_bench(CLI::App& bench, Output& output) {
   removal.callback([&output, options] { measure(output, *options, run_removal_bench); });
 }
 
+void add_snapshots_bench(CLI::App& bench, Output& output) {
+  CLI::App& command =
+      *bench.add_subcommand("snapshots", "Compare the CPU time of puts with and without snapshots");
+  auto options = std::make_shared<SnapshotsBenchOptions>();
+  output.add_json_option(command);
+  command.add_option("--dir", options->directory,
+                     "New directory for the benchmark's data [default: temporary]");
+  command.add_option("--snapshots", options->snapshots, "Snapshots at the start [default: 100]")
+      ->check(CLI::Range(1, 500));
+  command.add_option("--rounds", options->rounds, "Rounds; each adds a snapshot [default: 8]")
+      ->check(CLI::Range(1, 100));
+  command.add_option("--puts", options->puts, "New files in each round [default: 1000]")
+      ->check(CLI::Range(1, 1'000'000));
+  command.callback([&output, options] { measure(output, *options, run_snapshots_bench); });
+}
+
 void add_repair_bench(CLI::App& bench, Output& output) {
   CLI::App& repair = *bench.add_subcommand(
       "repair", "Lose chunk servers and measure the time until redundancy is restored");
@@ -377,6 +394,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_removal_bench(app, output);
   add_repair_bench(app, output);
   add_security_bench(app, output);
+  add_snapshots_bench(app, output);
   add_trees_bench(app, output);
 }
 

@@ -217,7 +217,7 @@ TEST_CASE("a row of the outbox says why something is garbage, and since when") {
     CHECK(encode(row).starts_with(encode(plain)));
     CHECK_FALSE(decode<OutboxRow>(encode(plain) + char(waste)).has_value());
   }
-  CHECK_FALSE(decode<OutboxRow>(encode(plain) + std::string("\x04\x01")).has_value());
+  CHECK_FALSE(decode<OutboxRow>(encode(plain) + std::string("\x05\x01")).has_value());
 }
 
 TEST_CASE("bytes of garbage are never a row, and never read past their end") {

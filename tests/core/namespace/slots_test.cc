@@ -181,7 +181,9 @@ Names with_mounts() {
   require(fs.ask(SetAttributes{.path = "/top/a/f", .mode = 0644}));
   require(fs.ask(MoveEntry{.from = "/top/a/f", .to = "/top/b/g"}));
   require(fs.ask(CreateEntry{.path = "/top/b/h"}));
-  require(fs.ask(RestoreEntry{.path = "/top/c", .image = {.is_directory = true}}));
+  require(fs.ask(CreateEntry{.path = "/top/a/i"}));
+  require(fs.ask(
+      RestoreEntry{.path = "/top/b/i", .step = RestoreStep::kLink, .linked_path = "/top/a/i"}));
   for (const char* path : {"/top/b/f", "/top/b/g", "/top/b/h"})
     require(fs.ask(RemoveEntry{.path = path}));
   const std::set<FileHandle>& lingering = fs.machine.tables().lingering();

@@ -268,6 +268,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs bench groups", "dogfs bench groups --groups 1,4 --rows du,flat-page"},
     {"dogfs bench namespace", "dogfs bench namespace --files 20000"},
     {"dogfs bench removal", "dogfs bench removal --blocks 100000 --samples 5"},
+{"dogfs bench snapshots", "dogfs bench snapshots --snapshots 100 --rounds 4"},
     {"dogfs bench growth", "dogfs bench growth --files 100000"}}},
   {"Failures", "measuring.md", {
     {"dogfs bench failover", "dogfs bench failover --rounds 3"},
