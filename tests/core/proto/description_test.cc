@@ -148,6 +148,7 @@ TEST_CASE("messages are described as the .proto file has them") {
   comparison.compare("Query", Lister::fields_of<metadata::Question>());
   comparison.compare("ExportRequest", Lister::fields_of<ExportQuestion>());
   comparison.compare("ExportReply", Lister::fields_of<ExportPart>());
+  comparison.compare("RewriteTask", Lister::fields_of<metadata::RewriteTask>());
   // Beside their alternatives these have a refusal, which golden bytes hold.
   const Described refused{{{}, "refused", "Refusal", "oneof", 1}, {}};
   auto replies = Lister::fields_of<OneOf<metadata::Reply>>();
