@@ -14,7 +14,8 @@ constexpr uint8_t kResponseFormat = 1;
 // The first byte behind the format says what follows: an error, or the answer with that number.
 constexpr uint8_t kError = 0;
 constexpr uint8_t kErrorWithReason = 255;
-constexpr uint8_t kContentUploadStarted = 9;  // as UploadStarted, and a mode of content
+constexpr uint8_t kContentUploadStarted = 9;     // as UploadStarted, and a mode of content
+constexpr uint8_t kAllocatedWithStandIns = 254;  // as BlocksAllocated, and its stand_in_servers
 template <class Kind>
 constexpr uint8_t kNumber = 0;
 #define REPLY(type, name, field, kept) \
@@ -38,6 +39,13 @@ class Writer {
       out_.u8(kNumber<Kind>);
       describe(reply);
     }
+  }
+  void answer(const BlocksAllocated& reply) {
+    const bool plain = reply.stand_in_servers == 0;
+    out_.u8(plain ? kNumber<BlocksAllocated> : kAllocatedWithStandIns);
+    put(reply.policy);
+    put(reply.blocks);
+    if (!plain) put(reply.stand_in_servers);
   }
   void answer(const UploadStarted& reply) {
     const bool plain = reply.content_mode == ContentMode::kNone;
@@ -116,6 +124,8 @@ class Reader {
     const uint8_t number = in_.u8();
     if (number == kError || number == kErrorWithReason) return error(number == kErrorWithReason);
     if (number == kContentUploadStarted) return content_upload();
+    if (number == kNumber<BlocksAllocated> || number == kAllocatedWithStandIns)
+      return allocation(number == kAllocatedWithStandIns);
     Reply reply;
     bad_ = true;
 #define REPLY(type, name, field, kept) \
@@ -144,6 +154,14 @@ class Reader {
     if (code < Code::kInvalid || code > Code::kUnsupported) bad_ = true;
     std::string message(in_.text());
     return fail(decode_error(code, std::move(message), with_reason ? in_.u32() : 0));
+  }
+  Response allocation(bool with_stand_ins) {
+    BlocksAllocated reply;
+    get(reply.policy, 0);
+    get(reply.blocks, limits::kBlocksPerAllocation);
+    if (with_stand_ins) reply.stand_in_servers = in_.u32();
+    if (with_stand_ins && reply.stand_in_servers == 0) bad_ = true;
+    return reply;
   }
   Response content_upload() {
     UploadStarted reply;

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "core/namespace/api/cluster_version.h"
+#include "core/namespace/store/response_coding.h"
 #include "core/placement/stand_in.h"
 #include "nodes/client/client.h"
 
@@ -51,6 +52,16 @@ TEST_CASE("stand-ins have the margins of every erasure-coded storage policy") {
       CHECK_EQ(replicas.width() - 1, m);
       CHECK_EQ(replicas.min_shards() - 1, wanted.min_shards() - k);
     }
+}
+
+TEST_CASE("stand-ins change a session's stored answer only where they are offered") {
+  metadata::BlocksAllocated reply;
+  CHECK_EQ(metadata::encode_response(reply, false).size(), 8U);
+  for (const uint32_t servers : {0U, 4U}) {
+    reply.stand_in_servers = servers;
+    const auto kept = metadata::decode_response(metadata::encode_response(reply, false));
+    CHECK((std::get<metadata::BlocksAllocated>(kept.value().value()) == reply));
+  }
 }
 
 TEST_CASE("stand-ins finish a put whose server fails, before the leader misses the server") {
