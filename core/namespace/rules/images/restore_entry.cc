@@ -5,7 +5,6 @@
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/sizes.h"
-#include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/key_ring.h"
 #include "core/namespace/rules/images/image_reads.h"
@@ -156,6 +155,8 @@ Response restore_link(Tables& tables, const EntryContext& entry, const RestoreEn
   row.posix.links.push_back(link);
   tables.put(file, row);
   tables.update_links(file, row);
+  if (place.entry) drop_for_restore(tables, entry, place.parent(), place.name, *place.entry);
+  place.entry.reset();
   link_file(tables, entry, place, link);
   return Done{};
 }
@@ -167,8 +168,7 @@ Response remove_restored_file(Tables& tables, const EntryContext& entry, InodeId
   TRY_VOID(check_unlocked(tables, entry, named, path));
   TRY_VOID(
       check_not_awaiting_retention(tables, directory, *tables.file(named->file()), path, false));
-  unlink_name(tables, directory, name, *named);
-  drop_file(tables, entry, slot_of(directory), named->file());
+  drop_for_restore(tables, entry, directory, name, *named);
   return Done{};
 }
 

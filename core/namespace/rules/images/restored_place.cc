@@ -5,7 +5,6 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
-#include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/images/image_reads.h"
 #include "core/namespace/rules/images/restored_rows.h"
 #include "core/namespace/rules/objects/locks.h"
@@ -160,10 +159,8 @@ void RestoredPlace::link(Tables& tables, const EntryContext& entry, FileHandle f
       !has_label(row.attributes.labels, kMarkerLabel))
     add_default_retention(tables, entry, tables.bucket(key_->bucket()), row.attributes.labels);
   tables.put(file, row);
-  if (replaced_) {
-    unlink_name(tables, replaced_->directory, replaced_->name, replaced_->dentry);
-    drop_file(tables, entry, slot_of(replaced_->directory), replaced_->dentry.file());
-  }
+  if (replaced_)
+    drop_for_restore(tables, entry, replaced_->directory, replaced_->name, replaced_->dentry);
   if (restored_->sequence != 0) return link_version(tables, file);
   if (key_ && (id_.empty() || tables.dentry(home_, name_))) {
     add_version(tables, entry, *key_, {file, std::move(row), id_, false});

@@ -6,7 +6,9 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/objects/locks.h"
+#include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/piece_tree.h"
 #include "core/namespace/rules/tree/permissions.h"
 
@@ -119,6 +121,19 @@ void insert_holes(Tables& tables, const EntryContext& entry, FileHandle file, Fi
   tree.store({});
   tables.put(file, row);
   tree.settle(Waste::kRemoved);
+}
+
+void drop_for_restore(Tables& tables, const EntryContext& entry, InodeId directory,
+                      std::string_view name, const DentryRow& named) {
+  const FileRow before = *tables.file(named.file());
+  unlink_name(tables, directory, name, named);
+  drop_file(tables, entry, slot_of(directory), named.file());
+  const FileHandle file = before.identity(named.file());
+  auto row = before.posix.is_linked() ? tables.file(file) : std::nullopt;
+  if (!row) return;
+  row->posix.changed = before.posix.changed;
+  tables.put(file, *row);
+  tables.update_links(file, *row);
 }
 
 void keep_lock(const Labels& old, RestoreMode mode, Labels& labels) {

@@ -3,6 +3,7 @@
 // and the other functions cannot fail.
 
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "core/namespace/rules/encryption/encrypted_files.h"
@@ -24,6 +25,9 @@ Result<PutBytes> restored_bytes(const Tables& tables, const LayoutInForce& layou
 // For a file without a name, whose row has only the data. Writes the row.
 void insert_holes(Tables& tables, const EntryContext& entry, FileHandle file, FileRow& row,
                   const std::vector<FileRange>& holes);
+// Removes a name and drops its file. Hard links keep the time of change that a restore gave them.
+void drop_for_restore(Tables& tables, const EntryContext& entry, InodeId directory,
+                      std::string_view name, const DentryRow& named);
 // For new labels of an existing file: a retention never gets weaker, and the headers of a locked
 // file stay. Only a mirror lifts a legal hold.
 void keep_lock(const std::vector<Label>& old, RestoreMode mode, std::vector<Label>& labels);
