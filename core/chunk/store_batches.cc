@@ -15,6 +15,8 @@ namespace {
 
 // A start reads each waiting shard and each index, so a batch grows with the store.
 constexpr size_t kStoredPerWaitingShard = 512;
+// Smaller batches are merged as soon as they fill a whole batch together.
+constexpr size_t kLargeBatchShards = kBatchShardsMax / 2;
 constexpr size_t kBatchRenamesAtOnce = 4;
 constexpr size_t kEntriesComparedAtOnce = 20'000;
 
@@ -60,7 +62,9 @@ void Store::leave_places(const ShardName& name) {
     Batch& batch = batches_.at(number);
     --batch.shards;
     const bool sparse = !batch.dissolved && batch.shards < batch_size() / 2;
-    if (number != kNoBatch && (sparse || batch.shards == 0)) batches_due_.set();
+    if (number != kNoBatch &&
+        (sparse || batch.shards == 0 || batch.shards + 1 == kLargeBatchShards))
+      batches_due_.set();
   }
   moving_.erase(name);
   waiting_.erase(name);
@@ -179,10 +183,16 @@ Task<Result<void>> Store::look_again() {
 Task<Result<bool>> Store::tend_batches(size_t shards_min) {
   batch_shards_min_ = shards_min;
   batches_due_.reset();
+  size_t in_small_batches = 0;
+  for (const auto& [number, batch] : batches_)
+    if (number != kNoBatch && !batch.dissolved && batch.shards < kLargeBatchShards)
+      in_small_batches += batch.shards;
+  const size_t kept_from =
+      in_small_batches >= kBatchShardsMax ? kLargeBatchShards : batch_size() / 2;
   Result<void> outcome;  // a batch that gives errors does not hold up the others
   for (auto next = batches_.upper_bound(kNoBatch); next != batches_.end();) {
     const auto& [number, batch] = *next++;
-    const bool sparse = !batch.dissolved && batch.shards < batch_size() / 2;
+    const bool sparse = !batch.dissolved && batch.shards < kept_from;
     if (batch.shards > 0 && !sparse) continue;
     auto done = co_await (batch.shards == 0 ? remove_batch(number) : dissolve(number));
     if (!done) outcome = std::move(done);

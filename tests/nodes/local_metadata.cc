@@ -10,6 +10,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/leader/shard_comparison.h"
+#include "nodes/transport/clock/clock_calls.h"
 
 namespace dogfs::nodes::testing {
 
@@ -53,6 +54,9 @@ LocalMetadata::LocalMetadata(Env& env, MetadataModel& model, Address address)
   server_.handle(Method::kRegisterNode, [this](Call c) { return register_node(std::move(c)); });
   server_.handle(Method::kHeartbeat, [this](Call c) { return heartbeat(std::move(c)); });
   server_.handle(Method::kShardReport, [this](Call c) { return shard_report(std::move(c)); });
+  server_.handle_directly(Method::kClusterTime, [this](const Call&, rpc::Responder respond) {
+    respond(answer(encode_cluster_time({env_.wall_now(), env_.wall_now()})));
+  });
 }
 
 Task<> LocalMetadata::run() {

@@ -7,7 +7,7 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr ExpiryRules kRules{.session_silence = 10s, .lease_silence = 4s, .drift_ppm_max = 1000};
+const ExpiryRules kRules{.session_silence = 10s, .lease_silence = 4s, .drift_ppm_max = 1000};
 constexpr ClientId kClient{7};
 constexpr metadata::FileHandle kFile{.home = InodeId(1), .file = InodeId(2)};
 
