@@ -57,6 +57,7 @@ TEST_CASE("the removed files of a pack are dead bytes") {
   CHECK_EQ(checked_space(fs).shard_bytes, 3 * 4000);
   fs.settle(pack, 4000);
   REQUIRE(fs.remove("/a"));
+  while (fs.machine.removal_pending()) REQUIRE(fs.lead(RemoveStep{100}));
   CHECK(checked_space(fs) ==
         SpaceCounts{.data_bytes = 4000, .dead_bytes = 3000, .shard_bytes = 6000});
 }
