@@ -86,9 +86,12 @@ LedgerRecount recount_ledger(const metadata::Tables& tables) {
           *metadata::decode<metadata::BlockRow>(at.value());
     } else if (tag == metadata::Tag::kFile) {
       const auto file = *metadata::decode<metadata::FileRow>(at.value());
+      const bool is_removed = file.state == metadata::FileState::kDropped;
+      const uint64_t permille =
+          is_removed ? 0 : 1000 * file.policy.width() / file.policy.data_shards();
       for (const metadata::Extent& extent : file.extents)
         used[extent.block].emplace(extent.block_offset, extent.block_offset + extent.length,
-                                   1000 * file.policy.width() / file.policy.data_shards());
+                                   permille);
     } else if (tag == metadata::Tag::kDirectory) {
       const auto row = *metadata::decode<metadata::DirectoryRow>(at.value());
       if (row.parent && metadata::has_label(row.attributes.labels, metadata::kKeyLabel))

@@ -97,17 +97,11 @@ class AgingLoad final : public WorkloadRun {
   }
 
   // Other programs leave little room, and users take the rest. Then they remove files here and
-  // there, so hardly a block becomes empty, and only the rewriter can free the space.
+  // there. The other programs take each byte that is freed, so the rewriter has only the reserve.
   Task<> live_with_full_disks(Env& env, AgedFiles& files) {
     co_await demand(env, [this] { return look_at_raw_bytes("before the disks fill up"); });
-    uint64_t room = raw_bytes();
-    for (Host* host : cluster_.chunk()) {
-      const uint64_t capacity = host->options().disk_bytes;
-      const uint64_t left = host->disk_image().own_bytes() + kRoomBeforeFull +
-                            placement::kept_from(placement::RoomUse::kNewData, capacity);
-      host->disk_image().add_foreign_bytes(capacity - std::min(capacity, left));
-      room += kRoomBeforeFull;
-    }
+    leave_room(kRoomBeforeFull);
+    const uint64_t room = raw_bytes() + kRoomBeforeFull * cluster_.chunk().size();
     for (uint64_t taken = 0; run_.violations.empty();) {
       const auto stored = co_await files.store(kFillerBytes, false);
       if (!stored && stored.error().is(Code::kNoSpace)) break;
@@ -119,10 +113,31 @@ class AgingLoad final : public WorkloadRun {
             "new files took {} bytes, and the disks had only {} beside their reserve", taken, room);
     }
     ++figures_["aging_full_disks"];
+    stays_full_ = true;
+    keep_full();
     co_await files.thin_out(kRemovedWhenFullPercent);
     co_await demand(env, [this] { return look_at_raw_bytes("after a removal from full disks"); });
+    stays_full_ = false;
     for (Host* host : cluster_.chunk()) host->disk_image().remove_foreign_bytes();
     co_await env.sleep(kWorkAfterSkip);
+  }
+
+  // Beside the reserve of each server. A fault may have made its disk smaller for a while.
+  void leave_room(uint64_t bytes) {
+    for (Host* host : cluster_.chunk()) {
+      DiskImage& disk = host->disk_image();
+      const uint64_t capacity = host->options().disk_bytes;
+      const uint64_t taken = disk.capacity() - disk.space().free_bytes + bytes +
+                             placement::kept_from(placement::RoomUse::kNewData, capacity);
+      if (disk.capacity() == capacity || bytes > 0)
+        disk.add_foreign_bytes(capacity - std::min(capacity, taken));
+    }
+  }
+
+  void keep_full() {
+    if (!stays_full_) return;
+    leave_room(0);
+    cluster_.world().after(20ms, [this] { keep_full(); });
   }
 
   uint64_t raw_bytes() const {
@@ -178,6 +193,7 @@ class AgingLoad final : public WorkloadRun {
   CensusTaker& census_;
   const uint64_t fixed_bytes_;
   Tally figures_;
+  bool stays_full_ = false;
   bool stopped_ = false;
   bool verifying_ = false;
   bool verified_ = false;
