@@ -24,7 +24,8 @@ Scenario draw_aging_scenario(uint64_t seed) {
   shape.policy = random.chance(1, 2) ? "rs-2-2" : "rep-3";
   shape.newcomers = number(0, 2);
   shape.newcomers_at = draw_duration(random, 5s, 20s);
-  if (seed / 40 % 2 == 1) {
+  const uint64_t turn = seed / 40;
+  if (turn % 2 == 1) {
     shape.groups.count = number(2, 3);
     shape.groups.early = random.chance(1, 2);
   }
@@ -35,8 +36,9 @@ Scenario draw_aging_scenario(uint64_t seed) {
   aging.months = number(3, 5);
   aging.churn_percent = number(10, 40);
   if (random.chance(1, 2)) aging.trash = std::chrono::days(number(1, 40));
-  if (random.chance(3, 4)) aging.full_in = number(1, aging.months);
-  if (random.chance(2, 3)) {
+  // Any two neighbouring runs have full disks and a conversion between them.
+  if (turn % 5 != 4) aging.full_in = number(1, aging.months);
+  if (turn % 3 != 2) {
     aging.policy = random.chance(3, 4) ? "rs-4-2" : "rs-3-3";
     aging.policy_in = number(1, aging.months);
   }

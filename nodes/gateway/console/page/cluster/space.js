@@ -27,15 +27,17 @@ function row(title, bytes, { share = 0, deducted } = {}) {
 
 // `incomplete`: a metadata group does not answer.
 export function spaceLedger(space, { incomplete, oneMachine }) {
-  const shown = lines.map(([kind, title, deducted]) => ({ title, deducted, bytes: space[`${kind}_bytes`] })).filter(({ bytes, deducted }) => bytes > 0 || !deducted);
-  const largest = Math.max(1, ...shown.map(({ bytes }) => bytes));
+  const shown = lines.map(([kind, title, deducted]) => ({ kind, title, deducted, bytes: space[`${kind}_bytes`] })).filter(({ bytes, deducted }) => bytes > 0 || !deducted);
+  // The files of other programs would dwarf all other bars.
+  const drawn = ({ kind, bytes }) => (kind === 'other' ? 0 : bytes);
+  const largest = Math.max(1, ...shown.map(drawn));
   const available = space.capacity_bytes - space.used_bytes - space.reserve_bytes;
   return [h('h2', {}, 'Space'),
     oneMachine ? quiet('A disk that several servers share counts once for each.')
       : h('p', {}, `New data may take ${size(available)} of the disks. Another ${size(space.reserve_bytes)} are kept for repair and rewriting.`),
     incomplete && quiet('A metadata group does not answer, so its share of these figures is old or missing.'),
     h('table', { class: 'ledger', 'aria-label': 'Used space' },
-      h('tbody', {}, shown.map(({ title, bytes, deducted }) => row(title, bytes, { share: bytes / largest, deducted }))),
+      h('tbody', {}, shown.map((line) => row(line.title, line.bytes, { share: drawn(line) / largest, deducted: line.deducted }))),
       h('tfoot', {}, row(`Used, of ${size(space.capacity_bytes)}`, space.used_bytes))),
     command('dogfs df -h')];
 }
