@@ -67,6 +67,8 @@ Task<> SnapshotScheduler::turn(Term /*term*/) {
     if (retry_at_.contains(schedule.name) ||
         !is_snapshot_due(schedule, schedule.succeeded, group_.time()))
       continue;
+    // Mutant M4606: a schedule stops after its first failure.
+    if (!schedule.failure.empty() && MUTANT("M4606")) continue;
     co_await take(schedule);
     if (!in_term()) co_return;
   }
@@ -92,8 +94,6 @@ Task<> SnapshotScheduler::take(metadata::Schedule schedule) {
   if (!run.failure.empty()) {
     retry_at_[schedule.name] =
         env_.now() + std::chrono::seconds(std::min(schedule.every_seconds, kScheduleRetrySeconds));
-    // Mutant M4606: a schedule stops after its first failure.
-    if (MUTANT("M4606")) retry_at_[schedule.name] = kNever;
     if (run.failure == schedule.failure) co_return;
     env_.log().warning("the scheduled snapshot of {} has failed: {}",
                        metadata::shown(schedule.name), run.failure);
