@@ -22,11 +22,11 @@ constexpr Duration kServiceJudgedFor = 10s;
 constexpr uint64_t kServedPercentMin = 50;
 constexpr uint64_t kHandedOverPercentMin = 70;
 constexpr uint32_t kSpareServers = 3;  // two may limp
-// Three of so many runs have a fixed theme.
-constexpr uint64_t kServiceThemes = 12;
-constexpr uint64_t kOutageTheme = 1;
-constexpr uint64_t kPoorLinkTheme = 4;
-constexpr uint64_t kSlowProcessorTheme = 7;
+// The themed seeds take turns.
+constexpr uint64_t kServiceThemes = 3;
+constexpr uint64_t kOutageTheme = 0;
+constexpr uint64_t kPoorLinkTheme = 1;
+constexpr uint64_t kSlowProcessorTheme = 2;
 
 struct PartialFault {
   uint32_t weight;
@@ -163,7 +163,7 @@ void draw_poor_link(Random random, bool lossy, Scenario& scenario) {
 }  // namespace
 
 Scenario draw_service_scenario(uint64_t seed) {
-  const uint64_t theme = seed / 8 % kServiceThemes;
+  const uint64_t theme = is_themed_seed(seed) ? seed / 32 % kServiceThemes : kServiceThemes;
   if (theme == kOutageTheme) return draw_outage_scenario(seed);
   const Random random = Random(seed).fork("service");
   Scenario scenario;
@@ -172,7 +172,7 @@ Scenario draw_service_scenario(uint64_t seed) {
   scenario.cluster = draw_roomy_cluster(random.fork("cluster"));
   draw_partial_faults(random.fork("faults"), scenario);
   if (theme == kPoorLinkTheme)
-    draw_poor_link(random.fork("link"), seed / 8 / kServiceThemes % 2 == 1, scenario);
+    draw_poor_link(random.fork("link"), seed / 32 / kServiceThemes % 2 == 1, scenario);
   if (theme == kSlowProcessorTheme)
     scenario.faults = {{.at = kCalmUntil,
                         .kind = FaultKind::kSlowProcessor,

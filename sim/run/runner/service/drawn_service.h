@@ -11,6 +11,8 @@ namespace dogfs::sim {
 
 // One seed in eight. They are even, so that some are among those that run twice.
 constexpr bool is_service_seed(uint64_t seed) { return seed % 8 == 6; }
+// One seed in 32 has an outage, a poor link or a slow processor instead.
+constexpr bool is_themed_seed(uint64_t seed) { return seed % 32 == 17; }
 
 Scenario draw_service_scenario(uint64_t seed);
 

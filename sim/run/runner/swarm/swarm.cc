@@ -463,7 +463,7 @@ Scenario draw_scenario(uint64_t seed) {
   if (is_storm_seed(seed)) return draw_storm_scenario(seed);
   if (is_aging_seed(seed)) return draw_aging_scenario(seed);
   if (is_corner_seed(seed)) return draw_corner_scenario(seed);
-  if (is_service_seed(seed)) return draw_service_scenario(seed);
+  if (is_service_seed(seed) || is_themed_seed(seed)) return draw_service_scenario(seed);
   Scenario scenario = draw_swarm_scenario(seed);
   for (const WorkloadKind& kind : workload_kinds())
     if (kind.redraw != nullptr) kind.redraw(seed, scenario);
