@@ -44,7 +44,9 @@ def figure_of(cluster: Cluster, figure: str, *command: str) -> typing.Any:
 def grow_to_nine(cluster: Cluster, stack: contextlib.ExitStack) -> None:
     nodes = cluster.status("node")
     join = ",".join(node["address"] for node in nodes if node["name"].startswith("meta"))
-    for number in range(sum(node["name"].startswith("chunk") for node in nodes), 9):
+    with cluster.start("status", stdout=subprocess.PIPE) as status:
+        drained = status.communicate()[0].count(b"\ndrain ")
+    for number in range(sum(node["name"].startswith("chunk") for node in nodes) - drained, 9):
         newcomer = Cluster(cluster.program, cluster.directory)
         if (cluster.directory / "admin.profile").exists():
             token = cluster.dogfs("admin", "token", "create", "--role", "chunk")

@@ -115,7 +115,7 @@ TEST_CASE("a server that dies while it is emptied is no source any more") {
 TEST_CASE("an append log has a margin, and is lost with its replicas") {
   Scene scene("rep-3");
   scene.row.state = BlockState::kAppending;
-  scene.row.append = metadata::AppendRow{.begun = true};
+  scene.row.append = metadata::AppendRow{.ordinal = 1, .begun = true};
   CHECK_EQ(scene.need(), "margin 1:");
   scene.lose(0);
   scene.set(2, NodeState::kDead);
@@ -202,7 +202,7 @@ TEST_CASE("a block is exposed to the zone that holds more than it can lose") {
 TEST_CASE("a log that was opened on too few servers lacks a copy") {
   Scene scene("rep-2");
   scene.row.state = BlockState::kAppending;
-  scene.row.append = metadata::AppendRow{.target = scene.row.policy, .begun = true};
+  scene.row.append = metadata::AppendRow{.ordinal = 1, .target = scene.row.policy, .begun = true};
   CHECK_FALSE(need_of(scene.row, scene.map).lacks);
   scene.row.append->target = placement::Policy::parse("rs-4-2").value();
   CHECK(need_of(scene.row, scene.map).lacks);

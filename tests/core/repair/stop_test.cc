@@ -74,7 +74,7 @@ TEST_CASE("of the replicas of an append log a majority has to stay") {
   auto row = block_on({1, 2, 3});
   row.state = metadata::BlockState::kAppending;
   row.generation = metadata::kLogGeneration;
-  row.append.emplace();
+  row.append.emplace().ordinal = 1;
   StopEffect one(seven_servers(), {NodeId(1)}, {});
   one.add(row);
   CHECK_EQ(one.unreadable(), 0);

@@ -207,7 +207,7 @@ TEST_CASE("rows from before a recoding adopt its shards, and never order them de
   const PlacedBlock next = std::get<ConversionBegun>(fs.done(fs.begin(block))).next;
   SUBCASE("before its mark") { fs.machine = std::move(earlier); }
   SUBCASE("while it ran") {}
-  fs.done(fs.lead(RaiseIncarnation{Incarnation(2)}));
+  fs.done(fs.lead(RaiseIncarnation{}));
   if (fs.row(block).converts_to) fs.done(fs.begin(block));
   CHECK(fs.machine.formers({}, 10).empty());
   AdoptConversion found{10, {}};
