@@ -64,7 +64,8 @@ OldRow SnapshotSource::row(SnapshotNumber snapshot, const std::string& key) {
 
 const SharedDirectory* SnapshotSource::mark(SnapshotNumber snapshot, InodeId directory) {
   if (!own_.partitioned()) return nullptr;
-  if (own_.owns(directory) && own_.parent(directory)) return own_.shared(directory);
+  const SharedDirectory* present = own_.shared(directory);
+  if (present != nullptr || (own_.owns(directory) && own_.parent(directory))) return present;
   auto known = marks_.find({snapshot, directory});
   if (known == marks_.end()) {
     if (!own_.owns(directory)) row(snapshot, key::directory(directory));

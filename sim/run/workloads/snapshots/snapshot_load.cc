@@ -79,10 +79,10 @@ class SnapshotLoad final : public WorkloadRun {
     for (int i = 0; i < 4 && !stopping_; ++i) (void)co_await change(desk);
     const uint64_t choice = random_.below(8);
     if (choice == 0) CO_TRY_VOID(co_await copy_while_freed(desk));
-    if (choice == 1) CO_TRY_VOID(co_await cut_moved_file(desk));
+    if (choice == 1 || choice == 4) CO_TRY_VOID(co_await cut_moved_file(desk));
     if (choice == 2) CO_TRY_VOID(co_await take_beside_appends(desk));
     if (choice == 3 && random_.chance(1, 2)) CO_TRY_VOID(co_await export_all(desk));
-    if (choice >= 3) CO_TRY_VOID(co_await take_beside_changes(desk));
+    if (choice == 3 || choice > 4) CO_TRY_VOID(co_await take_beside_changes(desk));
     if (kept_.empty() || stopping_) co_return Result<void>();
     for (int i = 0; i < 3; ++i, ++tally_["snapshot_reads"])
       CO_TRY_VOID(co_await read_in_snapshot(desk, any_kept(), run_.violations));
@@ -142,6 +142,14 @@ class SnapshotLoad final : public WorkloadRun {
         (void)co_await put(desk, next, true);
     }
     if (!stopping_) (void)co_await change(desk);
+  }
+
+  // Unlike a rename, these writes hold no lock that would make the cut start again.
+  Task<> keep_writing(Desk desk) {
+    for (int i = 0; i < 24 && taking_; ++i) {
+      const metadata::PutInline write{.path = fmt::format("{}/in/w{}", top_, i % 3)};
+      (void)co_await desk.client.put_parts().session.execute(write);
+    }
   }
 
   static Task<Result<std::unique_ptr<nodes::Appender>>> open_log(Desk desk, std::string path) {
@@ -204,7 +212,8 @@ class SnapshotLoad final : public WorkloadRun {
     if (random_.chance(1, 4)) hold_up_leaders(kCutHeldUp, kSnapshotHoldUp);
     if (random_.chance(1, 3)) hold_up_leaders(kOutcomeHeldUp, 150ms);
     const std::string paths[] = {"/", top_, top_ + "/in", top_ + "/in"};
-    return take_beside(desk, paths[random_.below(std::size(paths))], keep_renaming(desk));
+    const std::string& path = paths[random_.below(std::size(paths))];
+    return take_beside(desk, path, random_.chance(1, 3) ? keep_writing(desk) : keep_renaming(desk));
   }
 
   Step take_beside_appends(Desk desk) {
@@ -348,7 +357,10 @@ std::vector<Mutant> tree_snapshot_mutants() {
       {"M4501", "the cut of a snapshot ignores locks", torn, kOfGroups},
       {"M4502", "the outcome of a transaction saves no old row", torn, kOfGroups},
       {"M4503", "a new name saves no absence", torn, kAny},
-      {"M4504", "a split leaves old rows behind", torn, kOfGroups},
+      {"M4504",
+       "a split leaves old rows behind",
+       {Oracle::kTreeSnapshot, Oracle::kInvariants},
+       kOfGroups},
       {"M4505", "pruning follows the parents of today", torn, kAny},
       {"M4506", "pruning ignores hard links", torn, "tree_snapshots_with_links"},
       {"M4507", "pruning ignores a snapshot that is being taken", torn, kOfGroups},
