@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/env/nursery.h"
+#include "core/placement/reserve.h"
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/metadata/metadata_node.h"
@@ -154,10 +155,17 @@ class Play {
       DiskImage& image = hosts()[i]->disk_image();
       const uint64_t taken = image.capacity() - image.space().free_bytes;
       const uint64_t used = std::max(taken, scale_.simulated_bytes(server.used_bytes));
-      const uint64_t free =
-          server.capacity_bytes - std::min(server.capacity_bytes, server.used_bytes);
+      // The reserve does not shrink with the disk, so only the room for repairs is scaled.
+      constexpr auto kRepair = placement::RoomUse::kRepair;
+      const uint64_t usable =
+          server.capacity_bytes - placement::kept_from(kRepair, server.capacity_bytes);
+      const uint64_t free = usable - std::min(usable, server.used_bytes);
+      const uint64_t scaled = used + scale_.simulated_bytes(free) + kFileOverhead;
+      uint64_t capacity = scaled;
+      while (capacity < scaled + placement::kept_from(kRepair, capacity))
+        capacity = scaled + placement::kept_from(kRepair, capacity);
       image.add_foreign_bytes(used - taken);
-      image.set_capacity(used + scale_.simulated_bytes(free) + kFileOverhead);
+      image.set_capacity(capacity);
       hosts()[i]->disk_model().set_timing(
           {.bytes_per_second = scale_.simulated_rate(server.bytes_per_second), .parallelism = 1});
     }
