@@ -64,7 +64,7 @@ void keep_largest_holes(Holes& holes) {
   std::ranges::sort(holes, {}, &metadata::FileRange::offset);
 }
 
-Task<Result<Holes>> holes_of(nodes::Client& client, const metadata::ImageFound& file) {
+Task<Result<Holes>> holes_of(nodes::Client& client, metadata::ImageFound file) {
   Holes holes;
   for (uint64_t offset = 0; file.has_holes && offset < file.image.length;) {
     CO_TRY(location, co_await client.locate(file.file, offset));
@@ -92,7 +92,7 @@ Task<Result<void>> read_as_stored(nodes::Client& client, metadata::FileHandle fi
 }
 
 Task<Result<void>> read_around_holes(nodes::Client& client, metadata::FileHandle file,
-                                     const metadata::EntryImage& image, ChunkSink& sink) {
+                                     metadata::EntryImage image, ChunkSink& sink) {
   CO_TRY(opened, co_await client.open("/", {.file = file}));
   for (size_t i = 0; i <= image.holes.size(); ++i) {
     const uint64_t begin = i == 0 ? 0 : image.holes[i - 1].end();
@@ -105,7 +105,7 @@ Task<Result<void>> read_around_holes(nodes::Client& client, metadata::FileHandle
 
 }  // namespace
 
-Task<Result<void>> FileSaver::save(const metadata::ImageFound& file, Record& record) const {
+Task<Result<void>> FileSaver::save(metadata::ImageFound file, Record& record) const {
   record.blobs.clear();
   CO_TRY(holes, co_await holes_of(client, file));
   record.image.holes = std::move(holes);

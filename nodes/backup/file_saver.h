@@ -15,7 +15,7 @@ struct FileSaver {
   uint64_t chunk_bytes = 0;
 
   // Sets the blobs and the holes of the record. It may be repeated after an error.
-  Task<Result<void>> save(const metadata::ImageFound& file, Record& record) const;
+  Task<Result<void>> save(metadata::ImageFound file, Record& record) const;
 };
 
 }  // namespace dogfs::backup

@@ -14,13 +14,13 @@ Survey::Survey(Repository& repository)
       repository_(repository),
       walked_(readable.size()) {}
 
-Task<Result<Survey::Health>> Survey::walk(const Manifest& manifest, const Observer& observer) {
+Task<Result<Survey::Health>> Survey::walk(Manifest manifest, Observer observer) {
   backup_ = manifest.number;
   return walk_entry(manifest.root, manifest.path, observer);
 }
 
-Task<Result<Survey::Health>> Survey::walk_entry(const Record& record, std::string path,
-                                                const Observer& observer) {
+Task<Result<Survey::Health>> Survey::walk_entry(Record record, std::string path,
+                                                Observer observer) {
   Health health = Health::kIntact;
   for (const BlobId& id : record.blobs) {
     const auto number = repository_.index().find(id);
@@ -40,8 +40,7 @@ Task<Result<Survey::Health>> Survey::walk_entry(const Record& record, std::strin
   co_return health;
 }
 
-Task<Result<Survey::Health>> Survey::walk_records(BlobId id, std::string path,
-                                                  const Observer& observer) {
+Task<Result<Survey::Health>> Survey::walk_records(BlobId id, std::string path, Observer observer) {
   const auto bytes = co_await repository_.read(id);
   const auto records = bytes ? decode_records(bytes->text()) : fail(bytes.error());
   if (!records) {

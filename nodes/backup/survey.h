@@ -17,15 +17,15 @@ class Survey {
 
   enum class Health : uint8_t { kIntact, kDamaged };
   // The observer hears of each entry that cannot be restored. Errors: those of the Store.
-  Task<Result<Health>> walk(const Manifest& manifest, const Observer& observer);
+  Task<Result<Health>> walk(Manifest manifest, Observer observer);
 
   // Both by the numbers of the index. The caller clears `readable` before the first walk.
   std::vector<bool> readable;
   std::vector<bool> needed;
 
  private:
-  Task<Result<Health>> walk_records(BlobId id, std::string path, const Observer& observer);
-  Task<Result<Health>> walk_entry(const Record& record, std::string path, const Observer& observer);
+  Task<Result<Health>> walk_records(BlobId id, std::string path, Observer observer);
+  Task<Result<Health>> walk_entry(Record record, std::string path, Observer observer);
 
   Repository& repository_;
   std::vector<bool> walked_;  // and found intact

@@ -18,7 +18,7 @@ constexpr uint64_t kRecordsPerBlob = 8;
 constexpr size_t kRecordBlobBytes = 64 * limits::kKiB;
 
 // An empty record if there is none. Damage to the previous backup only makes this run read more.
-Task<Result<Record>> previous_record(SavedEntries& saved, const metadata::ImageFound& entry) {
+Task<Result<Record>> previous_record(SavedEntries& saved, metadata::ImageFound entry) {
   for (;;) {
     const auto next = co_await saved.peek();
     if (!next && is_damage(next.error())) continue;

@@ -18,7 +18,7 @@ constexpr size_t kPacksVerifiedAtOnce = 4;
 constexpr int64_t kPendingSecondsMax = int64_t{7} * 86'400;
 
 Task<Result<void>> verify_pack(Repository& repository, Pack& pack, Survey& survey,
-                               const Observer& observer) {
+                               Observer observer) {
   const auto read = co_await repository.store().get(pack.name, {});
   if (!read && !is_damage(read.error())) co_return fail(read.error());
   const std::string_view bytes = read ? read->text() : "";
@@ -36,7 +36,7 @@ Task<Result<void>> verify_pack(Repository& repository, Pack& pack, Survey& surve
 }
 
 // `children`: null unless the lock is held for a repair.
-Task<Result<void>> verify_store(Repository& repository, const VerifyOptions& options, Sweep& sweep,
+Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, Sweep& sweep,
                                 Nursery* children, Verified& out) {
   const auto report = [&](std::string_view object) {
     ++out.damaged_objects;
@@ -125,8 +125,7 @@ class Prune {
     return true;
   }
 
-  Task<Result<void>> keep_pending(const Manifests& pending, const Manifests& stored,
-                                  Survey& survey) {
+  Task<Result<void>> keep_pending(Manifests pending, Manifests stored, Survey& survey) {
     const Observer nobody;
     for (const Manifest& manifest : pending.damaged) removed_objects_.push_back(manifest.object);
     for (const Manifest& manifest : pending.intact) {

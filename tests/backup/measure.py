@@ -43,12 +43,13 @@ def speed(cluster, mib=512, files=5000):
         backup = (mounted.PROGRAM, "backup", "/" + name, name, "--json")
         restic = ("restic", "--no-cache", "-q", "-r", "restic-" + name)
         timed(cluster, *restic, "init")
-        seconds = [timed(cluster, *words)[0] for words in (
+        seconds, peaks, _ = zip(*[timed(cluster, *words) for words in (
             backup, (*restic, "backup", top / name),
             (mounted.PROGRAM, "backup", "restore", name, "--to", f"/{name}-restored"),
-            (*restic, "restore", "latest", "--target", top / f"{name}-restic"))]
+            (*restic, "restore", "latest", "--target", top / f"{name}-restic"))], strict=True)
         print(f"{count} files of {size >> 10} KiB: backup {seconds[0]:.2f} s, restic "
-              f"{seconds[1]:.2f} s; restore {seconds[2]:.2f} s, restic {seconds[3]:.2f} s")
+              f"{seconds[1]:.2f} s; restore {seconds[2]:.2f} s, restic {seconds[3]:.2f} s; "
+              f"their MiB of memory: {peaks}")
     for change in "no change", "1 % changed":
         row = json.loads(timed(cluster, *backup)[2])
         print(f"{change}: sent {100 * row['data_bytes_sent'] / row['bytes']:.2f} % as data, "

@@ -271,8 +271,7 @@ class ClusterRestore {
   }
 
   // A file waits inside a directory that has its name, until that directory is removed.
-  Task<> start_writing(Nursery& children, const Surroundings& around, Pairing pairing,
-                       bool is_same) {
+  Task<> start_writing(Nursery& children, Surroundings around, Pairing pairing, bool is_same) {
     if (is_same && pairing.saved->link_group == 0) {
       ++writer_.counts.unchanged;
       co_return;
@@ -321,7 +320,7 @@ class ClusterRestore {
   }
 
   // The saved quota comes last: the source may have exceeded it, and removals come after writes.
-  Task<Result<void>> open(const Surroundings& within, const Pairing& directory, bool lifts_quota) {
+  Task<Result<void>> open(Surroundings within, Pairing directory, bool lifts_quota) {
     metadata::EntryImage image = directory.saved->image;
     image.quota = {};
     if (directory.has_directory()) {
@@ -336,7 +335,7 @@ class ClusterRestore {
   }
 
   // Removals may have changed the directory's times since it was listed.
-  Task<Result<void>> close(const Surroundings& within, Pairing& directory) {
+  Task<Result<void>> close(Surroundings within, Pairing& directory) {
     if (options_.mirror) CO_TRY_VOID(co_await crew_.patiently([&] { return look_up(directory); }));
     if (directory.present && look_alike(directory.saved->image, directory.present->image))
       co_return Result<void>();
@@ -346,7 +345,7 @@ class ClusterRestore {
 
   // Current versions come first, because writing them changes the history. A directory that is
   // removed from a bucket leaves its history as a dormant directory, which is visited later.
-  Task<Result<void>> visit_entries(const Surroundings& within, const Pairing& directory) {
+  Task<Result<void>> visit_entries(Surroundings within, Pairing directory) {
     SavedEntries saved(repository_,
                        within.is_leaving ? std::vector<BlobId>() : directory.saved->blobs);
     const auto visit_part = [&](bool history) {
@@ -368,7 +367,7 @@ class ClusterRestore {
   }
 
   // Damaged records are named once, and the entries behind them are restored.
-  Task<Result<const Record*>> next_saved(SavedEntries& saved, const std::string& path) {
+  Task<Result<const Record*>> next_saved(SavedEntries& saved, std::string path) {
     for (;;) {
       auto next = co_await saved.peek();
       if (next || !is_damage(next.error())) co_return next;
@@ -378,8 +377,8 @@ class ClusterRestore {
     }
   }
 
-  Task<Result<void>> pair_entries(Nursery& children, const Surroundings& within,
-                                  SavedEntries& saved, bool history) {
+  Task<Result<void>> pair_entries(Nursery& children, Surroundings within, SavedEntries& saved,
+                                  bool history) {
     using From = LiveEntries::From;
     LiveEntries live(client_, crew_, within.path, history ? From::kHistory : From::kStart);
     for (bool exists = true; crew_.state();) {

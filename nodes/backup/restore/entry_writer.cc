@@ -33,7 +33,7 @@ void EntryWriter::offer(const metadata::ImageFound& file) {
   if (!file.fingerprint.empty()) donors_.emplace(donor_key(file.fingerprint), file.file);
 }
 
-Task<Result<void>> EntryWriter::prepare_cluster(const metadata::RestoreEntry& step) {
+Task<Result<void>> EntryWriter::prepare_cluster(metadata::RestoreEntry step) {
   if (!serves_mounts_ && (step.image.needs_mounts() || step.step == metadata::RestoreStep::kLink)) {
     CO_TRY_VOID(co_await client_.put_parts().session.execute(metadata::EnableMounts{}));
     serves_mounts_ = true;
@@ -50,7 +50,7 @@ Task<Result<void>> EntryWriter::prepare_cluster(const metadata::RestoreEntry& st
   co_return Result<void>();
 }
 
-Task<Result<void>> EntryWriter::send(const metadata::RestoreEntry& step) {
+Task<Result<void>> EntryWriter::send(metadata::RestoreEntry step) {
   CO_TRY_VOID(co_await prepare_cluster(step));
   CO_TRY_VOID(co_await client_.put_parts().session.execute(step));
   co_return Result<void>();
@@ -60,8 +60,7 @@ Task<Result<void>> EntryWriter::take_step(metadata::RestoreEntry step) {
   co_return co_await crew_.patiently([&] { return send(step); });
 }
 
-Task<Result<void>> EntryWriter::put(std::string path, const Record& record,
-                                    const metadata::RestoreEntry& step) {
+Task<Result<void>> EntryWriter::put(std::string path, Record record, metadata::RestoreEntry step) {
   const metadata::EntryImage& image = record.image;
   uint64_t shown = 0;
   nodes::StoreOptions options{.policy = image.layout.policy,
@@ -73,7 +72,7 @@ Task<Result<void>> EntryWriter::put(std::string path, const Record& record,
                                   },
                               .encryption = {image.layout.encryption_key.value_or("")}};
   if (!image.customer_segments.empty()) options.sealed_by = image.customer_segments.front().key;
-  SavedData data(repository_, record);
+  SavedBytes data(repository_, record);
   const auto pending = client_.begin_put(std::move(path), data, std::move(options));
   const auto published = co_await pending->publish({.restored = {step}});
   if (!data.state() && !is_damage(data.state().error())) crew_.stop(data.state().error());
@@ -84,7 +83,7 @@ Task<Result<void>> EntryWriter::put(std::string path, const Record& record,
 }
 
 // An earlier attempt may have succeeded unheard.
-Task<Result<void>> EntryWriter::attempt(const FileToWrite& file, const metadata::RestoreEntry& step,
+Task<Result<void>> EntryWriter::attempt(FileToWrite file, metadata::RestoreEntry step,
                                         bool repeated) {
   if (repeated || step.donor.file) {
     auto shared = co_await send(step);
@@ -103,7 +102,7 @@ Task<Result<void>> EntryWriter::attempt(const FileToWrite& file, const metadata:
       step);
 }
 
-Task<Result<void>> EntryWriter::write_alone(const FileToWrite& file) {
+Task<Result<void>> EntryWriter::write_alone(FileToWrite file) {
   if (file.present.file) {
     ++counts.unchanged;
     co_return Result<void>();

@@ -48,13 +48,11 @@ class EntryWriter {
     std::string path;  // empty: it has failed
     metadata::FileHandle present;
   };
-  Task<Result<void>> prepare_cluster(const metadata::RestoreEntry& step);
-  Task<Result<void>> send(const metadata::RestoreEntry& step);
-  Task<Result<void>> write_alone(const FileToWrite& file);
-  Task<Result<void>> attempt(const FileToWrite& file, const metadata::RestoreEntry& step,
-                             bool repeated);
-  Task<Result<void>> put(std::string path, const Record& record,
-                         const metadata::RestoreEntry& step);
+  Task<Result<void>> prepare_cluster(metadata::RestoreEntry step);
+  Task<Result<void>> send(metadata::RestoreEntry step);
+  Task<Result<void>> write_alone(FileToWrite file);
+  Task<Result<void>> attempt(FileToWrite file, metadata::RestoreEntry step, bool repeated);
+  Task<Result<void>> put(std::string path, Record record, metadata::RestoreEntry step);
 
   Repository& repository_;
   nodes::Client& client_;

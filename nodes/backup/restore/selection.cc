@@ -79,13 +79,13 @@ Task<Result<Selection>> select(Repository& repository, std::optional<uint64_t> n
   co_return out;
 }
 
-Task<Result<void>> SavedData::fetch(size_t ahead) {
+Task<Result<void>> SavedBytes::fetch(size_t ahead) {
   CO_TRY(chunk, co_await repository_.read(record_.blobs[next_blob_ + ahead]));
   chunks_[chunks_.size() - 1 - ahead] = std::move(chunk);
   co_return Result<void>();
 }
 
-Task<Result<Buffer>> SavedData::read(size_t max) {
+Task<Result<Buffer>> SavedBytes::read(size_t max) {
   if (chunks_.empty()) {
     chunks_.resize(std::min(kChunksAtOnce, record_.blobs.size() - next_blob_));
     if (chunks_.empty()) co_return Buffer();

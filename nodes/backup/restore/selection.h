@@ -25,10 +25,10 @@ Task<Result<Selection>> select(Repository& repository, std::optional<uint64_t> n
                                std::string path);
 
 // The data of a file, without its holes.
-class SavedData final : public nodes::ByteSource {
+class SavedBytes final : public nodes::ByteSource {
  public:
   // Both outlive it.
-  SavedData(Repository& repository, const Record& record)
+  SavedBytes(Repository& repository, const Record& record)
       : repository_(repository), record_(record) {}
   Task<Result<Buffer>> read(size_t max) override;
   // The error of the store that has ended a read.

@@ -1,6 +1,7 @@
 #include "nodes/backup/store/sweep.h"
 
 #include <algorithm>
+#include <span>
 
 #include "core/base/coding.h"
 
@@ -29,7 +30,7 @@ uint64_t Sweep::plan(std::vector<bool> stays) {
   return freed;
 }
 
-Task<Result<void>> Sweep::rescue(const Pack& pack) {
+Task<Result<void>> Sweep::rescue(Pack pack) {
   BlobIndex& index = repository_.index();
   Buffer bytes;
   for (size_t number = pack.first; number < pack.end; ++number) {
@@ -54,7 +55,7 @@ Task<Result<void>> Sweep::rescue(const Pack& pack) {
   co_return Result<void>();
 }
 
-Task<Result<void>> Sweep::replace(std::span<Pack* const> packs) {
+Task<Result<void>> Sweep::replace(std::vector<Pack*> packs) {
   if (packs.empty()) co_return Result<void>();
   Encoder names;
   for (const Pack* pack : packs) {
@@ -82,7 +83,7 @@ Task<Result<void>> Sweep::run(Nursery& children) {
   CO_TRY_VOID(co_await replace(unused_));
   for (std::span<Pack* const> left = partly_used_; !left.empty();) {
     const size_t count = std::min(left.size(), kRepacksPerRound);
-    CO_TRY_VOID(co_await replace(left.first(count)));
+    CO_TRY_VOID(co_await replace(std::vector(left.begin(), left.first(count).end())));
     left = left.subspan(count);
   }
   std::vector<StoredObject> outdated = repository_.doomed_lists();

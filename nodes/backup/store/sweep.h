@@ -2,7 +2,6 @@
 // Sweep: deletes packs, after it has copied the blobs that are to stay. It is the only code that
 // deletes data. Owned by a prune or a repair, which holds the lock and has loaded the index.
 
-#include <span>
 #include <vector>
 
 #include "nodes/backup/store/pack_writer.h"
@@ -21,8 +20,8 @@ class Sweep {
   Task<Result<void>> run(Nursery& children);
 
  private:
-  Task<Result<void>> rescue(const Pack& pack);
-  Task<Result<void>> replace(std::span<Pack* const> packs);
+  Task<Result<void>> rescue(Pack pack);
+  Task<Result<void>> replace(std::vector<Pack*> packs);
 
   Repository& repository_;
   StoreLock& lock_;

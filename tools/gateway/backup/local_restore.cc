@@ -56,7 +56,7 @@ class LocalRestore {
         crew_(repository.env(), options.observer),
         attributes_([this](const std::string& text) { tell_once(text); }) {}
 
-  Task<Result<backup::Restored>> run(const backup::Selection& selection) {
+  Task<Result<backup::Restored>> run(backup::Selection selection) {
     std::error_code ignored;  // opening it says why
     const bool is_new = std::filesystem::create_directories(options_.directory, ignored);
     CO_TRY(top, LocalHandle::open(AT_FDCWD, options_.directory, O_RDONLY | O_DIRECTORY));
@@ -88,7 +88,7 @@ class LocalRestore {
     if (told_.insert(text).second) repository_.options().notice(text);
   }
 
-  Task<Result<void>> fill(int directory, std::string path, const Record& record) {
+  Task<Result<void>> fill(int directory, std::string path, Record record) {
     backup::SavedEntries entries(repository_, record.blobs);
     co_return co_await crew_.together(
         [&](Nursery& children) { return start_entries(children, directory, path, entries); });
@@ -125,7 +125,7 @@ class LocalRestore {
     crew_.note_failure(path, done.error());
   }
 
-  Task<Result<void>> restore_entry(int directory, std::string path, const Record& record) {
+  Task<Result<void>> restore_entry(int directory, std::string path, Record record) {
     std::optional<LocalHandle> history;
     if (is_history(record)) {
       CO_TRY(entered, enter_local_history(directory, record));
@@ -160,7 +160,7 @@ class LocalRestore {
     });
   }
 
-  Task<Result<void>> write_file(int directory, const Record& record, std::string linked) {
+  Task<Result<void>> write_file(int directory, Record record, std::string linked) {
     if (!record.image.customer_segments.empty())
       co_return fail(Code::kDenied, "it has a customer's key; restore it into a cluster");
     if (linked.empty() && record.image.type == metadata::FileType::kRegular) {
@@ -189,7 +189,7 @@ class LocalRestore {
     co_return made;
   }
 
-  Task<Result<void>> make(int directory, std::string name, const Record& record) {
+  Task<Result<void>> make(int directory, std::string name, Record record) {
     const metadata::EntryImage& image = record.image;
     if (image.type != metadata::FileType::kRegular) {
       constexpr std::array<mode_t, 6> kKinds = {S_IFREG,  S_IFLNK, S_IFIFO,
@@ -202,7 +202,7 @@ class LocalRestore {
       co_return attributes_.apply(directory, name, image);
     }
     CO_TRY(file, LocalHandle::open(directory, name, O_WRONLY | O_CREAT | O_EXCL));
-    backup::SavedData data(repository_, record);
+    backup::SavedBytes data(repository_, record);
     for (size_t i = 0; i <= image.holes.size(); ++i) {
       const uint64_t end = i == image.holes.size() ? image.length : image.holes[i].offset;
       for (uint64_t at = i == 0 ? 0 : image.holes[i - 1].end(); at < end;) {

@@ -61,7 +61,7 @@ Result<nodes::AccessKey> root_key_for_restore(const std::string& file, ClusterId
 }
 
 Task<Result<backup::Selection>> select_for_restore(StoreSession& session,
-                                                   const BackupRestoreRequest& request) {
+                                                   BackupRestoreRequest request) {
   CO_TRY(path, request.path ? remote_path(*request.path) : "");
   co_return co_await backup::select(session.repository(), request.number, path);
 }
@@ -91,7 +91,7 @@ Result<void> report_restore(Output& output, const backup::Selection& from,
 }
 
 Task<Result<void>> restore_into_directory(StoreSession& session, Output& output,
-                                          const BackupRestoreRequest& request) {
+                                          BackupRestoreRequest request) {
   CO_TRY(selection, co_await select_for_restore(session, request));
   const LocalRestoreOptions options{*request.into, request.versions, session.observer()};
   CO_TRY(done, co_await restore_locally(session.repository(), selection, options));
@@ -99,7 +99,7 @@ Task<Result<void>> restore_into_directory(StoreSession& session, Output& output,
 }
 
 Task<Result<void>> restore_into_cluster(StoreSession& session, Context context,
-                                        const BackupRestoreRequest& request) {
+                                        BackupRestoreRequest request) {
   CO_TRY(to, request.to ? created_remote_path(*request.to) : "");
   CO_TRY(status, co_await context.client.cluster_status());
   CO_TRY(root, root_key_for_restore(request.root_key, status.settings.cluster));
