@@ -65,10 +65,10 @@ void round_times(Scenario& scenario, Duration grain) {
   for (Duration* time :
        {&scenario.operator_every, &scenario.drain_every, &scenario.status_every,
         &scenario.inline_every, &scenario.convert_every, &scenario.tree_snapshot_every,
-        &scenario.restore_every, &scenario.reading.think, &scenario.mounts.think,
-        &scenario.mounts.timeout, &shape.session_silence, &shape.lease_silence,
-        &shape.deletion_grace, &shape.operation_limit, &shape.connection_timeout,
-        &shape.compact_after, &shape.newcomers_at})
+        &scenario.restore_every, &scenario.backup_every, &scenario.reading.think,
+        &scenario.mounts.think, &scenario.mounts.timeout, &shape.session_silence,
+        &shape.lease_silence, &shape.deletion_grace, &shape.operation_limit,
+        &shape.connection_timeout, &shape.compact_after, &shape.newcomers_at})
     *time = nearest(*time, grain);
   shape.latency_max = nearest(shape.latency_max, grain / 100);
 }

@@ -126,7 +126,7 @@ constexpr std::string_view kWhole = R"({
      "after_reconfiguration": "10s", "exempt": true},
     {"at": "21s", "disk": {"node": "chunk:draining", "fault": "full", "room": "1MiB"}}],
   "operator_every": "2s", "drain_every": "4s",
-  "status_every": "3s", "inline_every": "5s", "drill": "rollback",
+  "status_every": "3s", "inline_every": "5s", "backup_every": "7s", "drill": "rollback",
   "tree_snapshot_every": "7s",
   "restore_every": "6s",
   "convert_every": "7s",

@@ -34,9 +34,9 @@ constexpr std::array<std::string_view, 3> kCheckedByServers{"DOGFS_NAME", "DOGFS
 constexpr std::array<std::string_view, 4> kSingleWords{"DOGFS_DOMAIN", "DOGFS_REGION",
                                                        "DOGFS_LISTEN", "DOGFS_ADVERTISE"};
 // Users set these for their whole session.
-constexpr std::array<std::string_view, 6> kSessionVariables{"DOGFS_CLUSTER",     "DOGFS_JSON",
-                                                            "DOGFS_ACCESS_KEY",  "DOGFS_SECRET_KEY",
-                                                            "DOGFS_FINGERPRINT", "DOGFS_PROFILE"};
+constexpr std::array<std::string_view, 7> kSessionVariables{
+    "DOGFS_CLUSTER",     "DOGFS_JSON",    "DOGFS_ACCESS_KEY",     "DOGFS_SECRET_KEY",
+    "DOGFS_FINGERPRINT", "DOGFS_PROFILE", "DOGFS_BACKUP_KEY_FILE"};
 
 bool is_server_command(const CLI::App& command) {
   return std::ranges::count(kServerCommands, full_name(command)) > 0;
