@@ -121,7 +121,9 @@ Task<> LeaderPace::test_processor(NodeId server, ServerTimes& times) {
 }
 
 Task<Duration> LeaderPace::test_own_processor() {
-  return offload(env_, 0, env_.compute().speed_test());
+  const Duration time = co_await offload(env_, 0, env_.compute().speed_test());
+  env_.log().debug("the speed test took {} ms", to_ms(time));
+  co_return time;
 }
 
 }  // namespace dogfs::nodes
