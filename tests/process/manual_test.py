@@ -291,7 +291,8 @@ class Vocabulary:
             raise AssertionError("it names no service of DogFS")
         for name in named:
             unit = "".join(name.partition("@")[:2])  # of an instance, its template
-            if not (SOURCE / f"tools/package/{unit}.service").is_file():
+            unit += "" if unit.endswith(".timer") else ".service"
+            if not (SOURCE / "tools/package" / unit).is_file():
                 raise AssertionError(f"there is no service {name}")
 
     def check(self, text: str) -> None:
