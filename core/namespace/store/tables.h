@@ -173,6 +173,8 @@ class Tables {
   SpaceCounts space() const;
   // The sums behind space() agree with a recount of the rows.
   bool space_adds_up() const;
+  // SpaceCounts::pack_log_bytes of the cluster, if all groups were like this group.
+  uint64_t estimated_pack_log_bytes() const;
   // Keys of the outbox rows that RemoveStep works on, and of those of garbage per slot.
   const std::set<std::string>& removals() const { return backlog(removals_); }
   const GarbageIndex& garbage() const { return garbage_; }

@@ -71,6 +71,10 @@ SpaceCounts Tables::space() const {
   return counts;
 }
 
+uint64_t Tables::estimated_pack_log_bytes() const {
+  return local().space_.counts.pack_log_bytes * (kSlots / local().group_.slots.size());
+}
+
 // The sums of the directories must be right.
 Tables::SpaceSums Tables::scan_space() const {
   SpaceSums sums;

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <string>
 
+#include "core/chunk/shard_file.h"
 #include "core/namespace/store/tables.h"
 #include "core/placement/reserve.h"
 #include "nodes/health/space_ledger.h"
@@ -23,6 +25,7 @@ constexpr uint64_t kLedgerErrorPercentMax = 2;
 constexpr uint64_t kFillerBytes = 64 * limits::kKiB;
 constexpr uint64_t kRoomBeforeFull = 64 * limits::kKiB;  // of each server
 constexpr uint32_t kRemovedWhenFullPercent = 60;
+constexpr uint64_t kOverheadPerShard = chunk::kShardFooterBytes + 64;  // with checksums and index
 // Identity and probes of a disk, and the footers of a few shards: these matter in tiny runs.
 constexpr uint64_t kFixedBytesPerDisk = 16 * limits::kKiB;
 
@@ -171,13 +174,17 @@ class AgingLoad final : public WorkloadRun {
     figures_["aging_dead_bytes"] = recount.dead_bytes;
     figures_["aging_df_dead_bytes"] = ledger.dead;
     figures_["aging_df_explained_bytes"] = explained;
-    const uint64_t apart = std::max({used, explained, raw}) - std::min({used, explained, raw});
+    // Footers are overhead, and count much in the shards of small files that are not packed.
+    uint64_t stored = explained;
+    for (Host* host : cluster_.chunk())
+      stored += host->disk_image().files().size() * kOverheadPerShard;
+    const uint64_t apart = std::max({used, stored, raw}) - std::min({used, stored, raw});
     if (apart <= raw * kLedgerErrorPercentMax / 100 + fixed_bytes_) co_return "";
     co_return fmt::format("the disks hold {} bytes; df says that {} are used, and explains {}", raw,
                           used, explained);
   }
 
-  Task<std::string> look_at_rest(nodes::Client& client, const AgedFiles& files) {
+  Task<std::string> look_at_rest(nodes::Client& client, AgedFiles& files) {
     const metadata::StateMachine& state = census_.state();
     if (const std::string path = files.find_unconverted(state); !path.empty())
       co_return fmt::format("{} is not converted to {}", path, aging_.policy);
