@@ -31,7 +31,7 @@ RouteKey key_of_request(const Request& request) {
   } else if constexpr (std::is_same_v<Request, metadata::RenewClaims>) {
     return {.slot = request.claims.empty() ? Slot() : slot_of(request.claims.front().file)};
   } else if constexpr (std::is_same_v<Request, metadata::CreateTreeSnapshot>) {
-    return {};
+    return {.slot = Slot()};  // the root group, whatever the path
   } else if constexpr (std::is_same_v<Request, metadata::SnapshotChangesQuery>) {
     return {.slot = Slot(static_cast<uint16_t>(request.position.first_slot))};
   } else if constexpr (std::is_same_v<Request, metadata::RevokeClaim>) {

@@ -339,6 +339,8 @@ class Tables {
   // What this group holds, also in a view. These reads wait for no transaction.
   bool owns_slot(Slot slot) const { return local().group_.slots.contains(slot); }
   uint32_t last_own_slot() const { return local().group_.slots.last; }
+  SlotRange own_slots() const { return local().group_.slots; }
+  bool has_own_stripe(InodeId directory) const { return local().is_striped(directory); }
   const std::map<ClientId, SessionRow>& own_sessions() const { return local().sessions_; }
   const std::map<FileHandle, OpenUpload>& own_leases() const { return local().uploads_; }
   const auto& own_rows() const { return local().rows(); }
@@ -346,6 +348,11 @@ class Tables {
   // No guard hears of the reads from here on.
   const SharedDirectory* shared(InodeId directory) const;
   std::optional<SharedFile> shared(FileHandle file) const;
+  // The slots in which names below the directory may lie.
+  SlotRange slots_of_tree(InodeId directory) const {
+    const SharedDirectory* mark = shared(directory);
+    return mark != nullptr ? mark->scope : SlotRange::of(slot_of(directory));
+  }
   Marks marks() const;
   uint32_t depth(InodeId directory) const;
   // The part of use() that the names of this group make.

@@ -43,7 +43,7 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
 // the first of the group's names may have been erased.
 bool has_name_in_this_group(const Tables& tables, InodeId directory) {
   if (tables.settings().settings.cluster_version < kAgingVersion ||
-      !tables.local().is_striped(directory))
+      !tables.has_own_stripe(directory))
     return false;
   std::string from;
   for (int tries = 0; tries < 3; ++tries) {

@@ -25,11 +25,6 @@ Result<> check_converter(const Asker* asker) {
               shown(asker->user));
 }
 
-SlotRange slots_of_tree(const Tables& tables, InodeId directory) {
-  const SharedDirectory* shared = tables.shared(directory);
-  return shared != nullptr ? shared->scope : SlotRange::of(slot_of(directory));
-}
-
 uint32_t unconverted_slots(const TreeConversion& conversion, SlotRange slots) {
   uint32_t left = slots.size();
   for (const SlotRange done : conversion.done)
@@ -69,8 +64,8 @@ std::optional<std::string_view> top_name_above(const Tables& tables, InodeId dir
 bool converts_here(const Tables& tables, InodeId directory) {
   const auto row = tables.directory(directory);
   if (!row || !row->conversion) return false;
-  return unconverted_slots(*row->conversion, tables.group().slots) > 0 ||
-         unconverted_slots(*row->conversion, slots_of_tree(tables, directory)) == 0;
+  return unconverted_slots(*row->conversion, tables.own_slots()) > 0 ||
+         unconverted_slots(*row->conversion, tables.slots_of_tree(directory)) == 0;
 }
 
 std::optional<uint64_t> conversion_rate(const Tables& tables) {
@@ -78,9 +73,9 @@ std::optional<uint64_t> conversion_rate(const Tables& tables) {
   for (const InodeId directory : tables.rewrites().conversions()) {
     const TreeConversion conversion = *tables.directory(directory)->conversion;
     if (!conversion.bytes_per_second) continue;
-    const uint64_t own = tables.group().slots.size();
+    const uint64_t own = tables.own_slots().size();
     const uint64_t all =
-        std::max<uint64_t>(own, unconverted_slots(conversion, slots_of_tree(tables, directory)));
+        std::max<uint64_t>(own, unconverted_slots(conversion, tables.slots_of_tree(directory)));
     const uint64_t share = (*conversion.bytes_per_second * own + all - 1) / all;
     lowest = std::min(share, lowest.value_or(share));
   }
@@ -143,7 +138,7 @@ Response apply(Tables& tables, const EntryContext&, const FinishConversion& oper
   if (!row || !row->conversion || row->conversion->serial != operation.serial) return Done{};
   add_converted(row->conversion->done, {static_cast<uint16_t>(operation.first_slot),
                                         static_cast<uint16_t>(operation.last_slot)});
-  if (unconverted_slots(*row->conversion, slots_of_tree(tables, operation.directory)) == 0)
+  if (unconverted_slots(*row->conversion, tables.slots_of_tree(operation.directory)) == 0)
     row->conversion.reset();
   tables.put(operation.directory, *row);
   return Done{};

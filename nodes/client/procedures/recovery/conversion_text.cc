@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include <nlohmann/json.hpp>
+
 #include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::procedures::row_text {

@@ -2,7 +2,7 @@
 // The marks of conversions and the generations of blocks in the lines of an export. The readers
 // throw as those of row_text.h do.
 
-#include <nlohmann/json.hpp>
+#include <nlohmann/json_fwd.hpp>
 
 #include "core/namespace/store/schema.h"
 #include "nodes/client/procedures/recovery/row_text.h"

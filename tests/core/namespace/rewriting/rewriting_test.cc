@@ -93,6 +93,7 @@ TEST_CASE("moved neighbours become one extent") {
   fs.done(fs.put("/f", {10, 20, 30, 40}));
   const FileLocation location = *fs.machine.locate("/f", {});
   std::vector<MovedRange> ranges;
+  ranges.reserve(location.blocks.size());
   for (const LocatedBlock& block : location.blocks)
     ranges.push_back({location.file, block.block, 0, block.length});
   fs.moved(fs.copy_of(ranges));
