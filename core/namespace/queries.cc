@@ -42,83 +42,70 @@ void add_location(const StateMachine& machine, WantedBytes wanted, ObjectFound& 
   if (location) found.location = *std::move(location);
 }
 
+struct QueryAnswerer {
+  const StateMachine& machine;
+  const Tables& tables;
+  const Asker* asker;
+
+  QueryResponse operator()(const StatQuery& q) { return machine.stat(q.path, asker); }
+  QueryResponse operator()(const ListQuery& q) { return machine.list(q, asker); }
+  QueryResponse operator()(const LocateQuery& q) {
+    const StateMachine::Range range{q.offset, q.length, q.reading, q.knows_pieces, q.contents};
+    auto found = q.path.empty() ? machine.locate(q.file, range, asker)
+                                : machine.locate(q.path, range, asker);
+    if (found && q.without_lost) drop_lost_shards(tables, *found);
+    return found;
+  }
+  QueryResponse operator()(const ImageQuery& q) { return find_image(tables, asker, q); }
+  QueryResponse operator()(const InodeQuery& q) { return machine.inspect(q, asker); }
+  QueryResponse operator()(const LeasesQuery& q) { return list_leases(tables, asker, q); }
+  QueryResponse operator()(const SchedulesQuery&) { return list_schedules(tables, asker); }
+  QueryResponse operator()(const InlineBytesQuery& q) {
+    return read_inline_bytes(tables, asker, q);
+  }
+  QueryResponse operator()(const ConversionsQuery& q) { return list_conversions(tables, asker, q); }
+  QueryResponse operator()(const MapQuery& q) {
+    return machine.cluster_map().changes_since(q.since);
+  }
+  QueryResponse operator()(const KeyRingQuery&) {
+    if (asker == nullptr) return KeyRingFound{.keys = key_ring(tables)};
+    return fail(Code::kDenied, "user {} is not allowed to see keys", shown(asker->user));
+  }
+  QueryResponse operator()(const KeyGrantQuery& q) {
+    TRY(key, current_key(tables, q.name));
+    return KeyGrant{.ring_key = key.id};
+  }
+  QueryResponse operator()(const UseQuery& q) { return machine.use(q.path, asker); }
+  QueryResponse operator()(const ReferrersQuery& q) {
+    return machine.referrers(q.block, q.after, asker);
+  }
+  QueryResponse operator()(const BlockQuery& q) { return machine.locate(q.block, asker); }
+  QueryResponse operator()(const BucketQuery& q) { return of_objects(tables, asker, q); }
+  QueryResponse operator()(const ObjectQuery& q) {
+    auto answer = of_objects(tables, asker, q);
+    if (answer && q.locate) add_location(machine, *q.locate, std::get<ObjectFound>(*answer));
+    return answer;
+  }
+  QueryResponse operator()(const ObjectsQuery& q) { return of_objects(tables, asker, q); }
+  QueryResponse operator()(const UploadsQuery& q) { return of_objects(tables, asker, q); }
+  QueryResponse operator()(const PartsQuery& q) { return of_objects(tables, asker, q); }
+  QueryResponse operator()(const TreeSnapshotsQuery& q) { return answer_query(tables, q); }
+  QueryResponse operator()(const SnapshotFileQuery& q) { return of_objects(tables, asker, q); }
+  QueryResponse operator()(const SnapshotChangesQuery&) {
+    return fail(Code::kInvalid, "the query for changes names no snapshot");
+  }
+  QueryResponse operator()(const StatusQuery&) {
+    return ClusterStatus{.settings = machine.settings_in_force(),
+                         .counters = machine.counters(),
+                         .file_bytes = tables.own_use(kRootDirectory).bytes,
+                         .map_version = machine.cluster_map().version(),
+                         .space = tables.space()};
+  }
+};
+
 }  // namespace
 
 QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) const {
-  struct Visitor {
-    const StateMachine& machine;
-    const Asker* asker;
-    QueryResponse operator()(const StatQuery& q) { return machine.stat(q.path, asker); }
-    QueryResponse operator()(const ListQuery& q) { return machine.list(q, asker); }
-    QueryResponse operator()(const LocateQuery& q) {
-      const Range range{q.offset, q.length, q.reading, q.knows_pieces, q.contents};
-      auto found = q.path.empty() ? machine.locate(q.file, range, asker)
-                                  : machine.locate(q.path, range, asker);
-      if (found && q.without_lost) drop_lost_shards(*machine.tables_, *found);
-      return found;
-    }
-    QueryResponse operator()(const ImageQuery& q) { return find_image(*machine.tables_, asker, q); }
-    QueryResponse operator()(const InodeQuery& q) { return machine.inspect(q, asker); }
-    QueryResponse operator()(const LeasesQuery& q) {
-      return list_leases(*machine.tables_, asker, q);
-    }
-    QueryResponse operator()(const SchedulesQuery&) {
-      return list_schedules(*machine.tables_, asker);
-    }
-    QueryResponse operator()(const InlineBytesQuery& q) {
-      return read_inline_bytes(*machine.tables_, asker, q);
-    }
-    QueryResponse operator()(const ConversionsQuery& q) {
-      return list_conversions(*machine.tables_, asker, q);
-    }
-    QueryResponse operator()(const MapQuery& q) {
-      return machine.cluster_map().changes_since(q.since);
-    }
-    QueryResponse operator()(const KeyRingQuery&) {
-      if (asker == nullptr) return KeyRingFound{.keys = key_ring(*machine.tables_)};
-      return fail(Code::kDenied, "user {} is not allowed to see keys", shown(asker->user));
-    }
-    QueryResponse operator()(const KeyGrantQuery& q) {
-      TRY(key, current_key(*machine.tables_, q.name));
-      return KeyGrant{.ring_key = key.id};
-    }
-    QueryResponse operator()(const UseQuery& q) { return machine.use(q.path, asker); }
-    QueryResponse operator()(const ReferrersQuery& q) {
-      return machine.referrers(q.block, q.after, asker);
-    }
-    QueryResponse operator()(const BlockQuery& q) { return machine.locate(q.block, asker); }
-    QueryResponse operator()(const BucketQuery& q) {
-      return of_objects(*machine.tables_, asker, q);
-    }
-    QueryResponse operator()(const ObjectQuery& q) {
-      auto answer = of_objects(*machine.tables_, asker, q);
-      if (answer && q.locate) add_location(machine, *q.locate, std::get<ObjectFound>(*answer));
-      return answer;
-    }
-    QueryResponse operator()(const ObjectsQuery& q) {
-      return of_objects(*machine.tables_, asker, q);
-    }
-    QueryResponse operator()(const UploadsQuery& q) {
-      return of_objects(*machine.tables_, asker, q);
-    }
-    QueryResponse operator()(const PartsQuery& q) { return of_objects(*machine.tables_, asker, q); }
-    QueryResponse operator()(const TreeSnapshotsQuery& q) {
-      return answer_query(*machine.tables_, q);
-    }
-    QueryResponse operator()(const SnapshotFileQuery& q) {
-      return of_objects(*machine.tables_, asker, q);
-    }
-    QueryResponse operator()(const SnapshotChangesQuery&) {
-      return fail(Code::kInvalid, "the query for changes names no snapshot");
-    }
-    QueryResponse operator()(const StatusQuery&) {
-      return ClusterStatus{.settings = machine.settings_in_force(),
-                           .counters = machine.counters(),
-                           .file_bytes = machine.tables_->own_use(kRootDirectory).bytes,
-                           .map_version = machine.cluster_map().version(),
-                           .space = machine.tables_->space()};
-    }
-  };
   if (!tables_->created()) {
     return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
   }
@@ -128,7 +115,7 @@ QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) co
   if (tables_->settings().importing && !of_cluster) {
     return fail(Code::kUnavailable, "an import is under way; try again later");
   }
-  return std::visit(Visitor{*this, asked_by}, query);
+  return std::visit(QueryAnswerer{*this, *tables_, asked_by}, query);
 }
 
 ClusterSettings StateMachine::settings_in_force() const {

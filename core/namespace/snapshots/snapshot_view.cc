@@ -243,12 +243,13 @@ std::optional<Spread> SnapshotView::focus(const Query& query) {
 
 Share SnapshotView::share_of_keys(ObjectsQuery query, const Portion& portion) const {
   query.range.limit = std::min(query.range.limit, portion.usual);
-  const FoundBucket bucket = find_bucket(tables_, query.bucket);
-  if (!bucket.id || query.range.limit == 0) return {KeyListing{bucket.outcome}};
+  if (query.range.limit == 0) return {KeyListing{ObjectOutcome::kDone}};
+  InodeId bucket = shared_out_;  // focus() has come down from the bucket
+  while (tables_.depth(bucket) > 1) bucket = tables_.parent(bucket);
   Share share;
   KeyPage page(query.range);
   page.markers = &share.notes.markers;
-  KeyWalk walk(tables_, bucket.id, query.versions);
+  KeyWalk walk(tables_, bucket, query.versions);
   walk.skip_to(page.floor());
   while (const auto found = walk.next(query.range.prefix)) {
     // Every group meets the directory's own key.

@@ -104,10 +104,11 @@ class SnapshotsBench {
 
   uint64_t turns() const { return (options_.puts + kWriters - 1) / kWriters; }
 
-  Task<Result<uint64_t>> put(nodes::Client& client, std::string path) {
+  Task<Result<uint64_t>> put(nodes::Client& client, std::string path, bool pack = true) {
     PatternSource source(pattern_, kPutBytes);
     nodes::PutOptions options;
     options.size = kPutBytes;
+    options.pack = pack;
     CO_TRY_VOID(co_await client.put(std::move(path), source, std::move(options)));
     co_return kPutBytes;
   }
@@ -129,6 +130,10 @@ class SnapshotsBench {
   }
 
   Task<Result<void>> delete_all(Env& env, nodes::Client& client) {
+    // The packs of the other files are still in use, so no snapshot holds them alone.
+    CO_TRY_VOID(co_await put(client, "/held", false));
+    CO_TRY_VOID(co_await take_next(client));
+    CO_TRY_VOID(co_await client.remove("/held", false, true));
     CO_TRY(before, co_await client.cluster_status());
     CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client));
     const auto began = env.now();

@@ -52,7 +52,7 @@ void prune_old_row(Tables& tables, const std::string& old) {
 void forget_tree_snapshot(Tables& tables, SnapshotNumber number) {
   const auto record = tables.snapshots().records.find(number);
   if (record == tables.snapshots().records.end()) return;
-  if (!record->second.directory || tables.group().slots.group() != kRootGroup)
+  if (!record->second.directory || !tables.owns(kRootDirectory))
     tables.put_row(key::tree_snapshot(number), std::nullopt);
 }
 
@@ -114,7 +114,8 @@ Response apply(Tables& tables, const EntryContext& entry, const CreateTreeSnapsh
                       .origin = operation.origin,
                       .unsealed_files = cut.unsealed_files};
   const auto& records = tables.snapshots().records;
-  if (cut.number == 0 && !tables.partitioned()) {
+  const bool has_all_rows = tables.owns(kRootDirectory) && tables.owns_slot(Slot(kSlots - 1));
+  if (cut.number == 0 && has_all_rows) {
     TRY(directory, directory_to_snapshot(tables, operation.path));
     record.number = next_snapshot_number(tables);
     record.directory = directory;
@@ -155,7 +156,7 @@ Response apply(Tables& tables, const EntryContext& entry, const StepTreeSnapshot
 }
 
 QueryResponse answer_query(const Tables& tables, const TreeSnapshotsQuery& query) {
-  if (tables.group().slots.group() != kRootGroup) return Referral{};
+  if (!tables.owns(kRootDirectory)) return Referral{};
   TreeSnapshotListing page;
   const auto& records = tables.snapshots().records;
   for (auto at = records.upper_bound(query.after); at != records.end() && page.next == 0; ++at) {
