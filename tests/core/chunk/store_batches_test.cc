@@ -19,7 +19,7 @@ constexpr uint64_t kBatchedShards = 6;
 
 ShardName batched(uint64_t block) { return {BlockId(block), 0, Generation(1)}; }
 
-Task<Result<ShardFacts>> put_placed(Store& store, uint64_t block, uint64_t placement) {
+Task<Result<ShardFacts>> put_at(Store& store, uint64_t block, uint64_t placement) {
   CO_TRY(writer, co_await store.begin(batched(block), kBatchedShape, 10,
                                       {.placement = PlacementVersion(placement)}));
   CO_TRY_VOID(co_await writer->append(Buffer::take(block_text(10, block))));
@@ -29,7 +29,7 @@ Task<Result<ShardFacts>> put_placed(Store& store, uint64_t block, uint64_t place
 Task<> make_flat_store(Env& env) {
   const auto store = co_await format_and_open(env);
   for (uint64_t block = 1; block <= kBatchedShards; ++block)
-    CHECK(co_await put_placed(*store, block, 1));
+    CHECK(co_await put_at(*store, block, 1));
 }
 
 // Migrates, replaces a shard, thins the batch out, and merges the rest into another batch.
@@ -45,13 +45,13 @@ struct BatchLife {
     const auto store = co_await reopen(env.env());
     watch.pause(false);
     (void)co_await store->tend_batches(4);
-    (void)co_await put_placed(*store, 1, 7);
+    (void)co_await put_at(*store, 1, 7);
     for (const uint64_t block : {2, 3, 4, 5}) {
       kept.erase(block);
       if (co_await store->remove(batched(block))) removed.insert(block);
     }
     for (const uint64_t block : {7, 8})
-      if (co_await put_placed(*store, block, 1)) kept.insert(block);
+      if (co_await put_at(*store, block, 1)) kept.insert(block);
     for (int i = 0; i < 2; ++i) (void)co_await store->tend_batches(4);
     watch.pause(true);
     co_await check(*store);
@@ -102,7 +102,7 @@ Task<> use_moving_shard(Env& env, Store& store, uint64_t block) {
   for (uint64_t i = 2; i < 12; ++i) {
     co_await env.sleep(Duration(env.random().below(300'000)));
     CHECK(co_await store.verify(batched(block)));
-    if (env.random().chance(1, 4)) CHECK(co_await put_placed(store, block, i));
+    if (env.random().chance(1, 4)) CHECK(co_await put_at(store, block, i));
   }
 }
 
@@ -139,7 +139,7 @@ Task<> lose_a_batch(Env& env) {
   CHECK(co_await env.disk().rename("store/shards/" + batch_name(1), "elsewhere"));
   CHECK(co_await store->look_again());
   CHECK_FALSE(co_await store->stat(batched(1)));
-  CHECK(co_await put_placed(*store, 1, 2));
+  CHECK(co_await put_at(*store, 1, 2));
   CHECK(co_await store->verify(batched(1)));
   for (uint64_t block = 2; block <= kBatchedShards; ++block)
     CHECK(co_await store->remove(batched(block)));
