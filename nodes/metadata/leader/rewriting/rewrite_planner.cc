@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <span>
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
@@ -21,7 +22,7 @@ constexpr Duration kPauseForEachCandidate = 2ms;
 constexpr Duration kRewriteRestMin = 500ms;
 constexpr Duration kRewriteRestMax = 30s;
 constexpr uint64_t kInlineTaskBytesMax = 4 * limits::kMiB;
-constexpr size_t kJoinedExtentsMax = 128;
+constexpr size_t kJoinedExtentsMax = 64;
 
 uint64_t moved_block_bytes(const metadata::Tables& tables) {
   return std::min(limits::kMovedBlockBytesMax, tables.settings().settings.block_bytes);
@@ -93,6 +94,24 @@ std::optional<PlannedRewrite> planned_eviction(const metadata::Tables& tables,
   return planned;
 }
 
+// Only blocks of one storage policy are joined, so the file's row stays true.
+std::span<const metadata::Extent> run_of_one_policy(const metadata::Tables& tables,
+                                                    std::span<const metadata::Extent> rest) {
+  for (size_t read = 0; read < kJoinedExtentsMax;) {
+    const auto run = metadata::tiny_run(rest);
+    if (run.empty()) break;
+    const placement::Policy policy = tables.block(run.front().block)->destined_policy();
+    size_t same = 1;
+    while (same < std::min(run.size(), kJoinedExtentsMax) &&
+           tables.block(run[same].block)->destined_policy() == policy)
+      ++same;
+    if (const auto found = metadata::tiny_run(run.first(same)); !found.empty()) return found;
+    rest = rest.subspan(static_cast<size_t>(run.data() - rest.data()) + same);
+    read += same;
+  }
+  return {};
+}
+
 // A block keeps its logs for a while, which tell the next primary the last records.
 std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
                                            metadata::FileHandle file) {
@@ -105,20 +124,17 @@ std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
         tables.formers().contains(extent.block) || !seen.insert(extent.block).second)
       extent.length = 0;
   std::vector<metadata::MovedRange> ranges;
-  std::vector<metadata::BlockRow> blocks;
-  metadata::RewriteTarget target{.policy = row.policy};
-  for (const metadata::Extent& extent : metadata::tiny_run(row.extents)) {
-    if (target.length + extent.length > most || ranges.size() == kJoinedExtentsMax) break;
-    const placement::Policy policy =
-        blocks.emplace_back(*tables.block(extent.block)).destined_policy();
-    if (target.policy.is_weaker_than(policy)) target.policy = policy;
+  metadata::RewriteTarget target;
+  for (const metadata::Extent& extent : run_of_one_policy(tables, row.extents)) {
+    if (target.length + extent.length > most) break;
+    const metadata::BlockRow block = *tables.block(extent.block);
+    target.policy = block.destined_policy();
+    target.needed =
+        std::max(target.needed, metadata::shards_to_replace(tables, block, target.policy));
     target.length += extent.length;
     ranges.push_back({file, extent.block, extent.block_offset, extent.length});
   }
   if (ranges.empty()) return std::nullopt;
-  for (const metadata::BlockRow& block : blocks)
-    target.needed =
-        std::max(target.needed, metadata::shards_to_replace(tables, block, target.policy));
   auto planned = planned_move(tables, RewriteReason::kSlowLog, file.file.value, target);
   if (planned) planned->task.ranges = std::move(ranges);
   return planned;

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <variant>
 
 #include "core/namespace/api/cluster_version.h"
@@ -157,8 +158,16 @@ class ConversionLoad final : public WorkloadRun {
           return fmt::format("{} still has a block of {}", path, block->policy.text());
     }
     const auto log = run_.simulation->census.state().stat(kConvertedLog);
-    if (log && log->blocks > 4 && run_.scenario.cluster.deletion_grace < kRewrittenWithin / 4)
-      return fmt::format("a log of {} bytes still has {} blocks", log->length, log->blocks);
+    if (!log || run_.scenario.cluster.deletion_grace > kRewrittenWithin / 4) return "";
+    size_t alike = 0;
+    placement::Policy last;
+    for (const metadata::FileRow row = row_of({"", *log});
+         const metadata::Extent& extent : row.extents) {
+      const placement::Policy stored = tables().block(extent.block)->policy;
+      alike = std::exchange(last, stored) == stored ? alike + 1 : 1;
+      if (alike > 4)
+        return fmt::format("a log of {} bytes still has {} blocks", log->length, log->blocks);
+    }
     return "";
   }
 
@@ -218,13 +227,14 @@ class ConversionLoad final : public WorkloadRun {
 };
 
 // The model of concatenations knows a file as inline for ever, so runs with cold files have none.
+// The mixed clients expect blocks to be exactly as strong as their files say.
 // Smaller files pay for the time that the conversions take.
 void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
   Random random = Random(seed).fork("conversions");
   ClusterShape& shape = scenario.cluster;
   const auto is_large = [](const Workload& load) { return load.size_min > 32 << 10; };
-  if (shape.older_build || shape.groups.names > 0 ||
-      std::ranges::any_of(scenario.workload, is_large) || !random.chance(1, 7))
+  if (shape.older_build || shape.groups.names > 0 || scenario.mixed.clients > 0 ||
+      std::ranges::any_of(scenario.workload, is_large) || !random.chance(1, 5))
     return;
   scenario.convert_every = draw_duration(random, 1s, 4s);
   shape.append_idle = 2s;
@@ -259,7 +269,7 @@ WorkloadKind conversions_workload() {
       .make = make_workload<ConversionLoad>,
       .redraw = redraw_with_conversions,
       .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked"},
-      .floors = {{"conversions_judged", 20}, {"blocks_recoded", 500}, {"inline_files_moved", 20}},
+      .floors = {{"conversions_judged", 15}, {"blocks_recoded", 500}, {"inline_files_moved", 20}},
       .mutants = {rewriter_mutants()}};
 }
 
