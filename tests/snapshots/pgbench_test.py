@@ -3,7 +3,7 @@ restored elsewhere, and must recover with equal sums and with every earlier comm
 
     python3 tests/snapshots/pgbench_test.py PROGRAM
 
-SNAPSHOTS sets the number of snapshots; the default is 1. PostgreSQL is Debian's package.
+SNAPSHOTS sets the number of snapshots; the default is 2. PostgreSQL is Debian's package.
 """
 
 import os
@@ -18,7 +18,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "mount"))
 from databases_test import POSTGRESQL, Postgres  # noqa: E402
 from mounted import MountCase, eventually  # noqa: E402
 
-SNAPSHOTS = int(os.environ.get("SNAPSHOTS", "1"))
+SNAPSHOTS = int(os.environ.get("SNAPSHOTS", "2"))
 COMMITS = "select count(*) from pgbench_history;"
 SUMS = ("select sum(abalance) from pgbench_accounts; select sum(tbalance) from pgbench_tellers;"
         "select sum(bbalance) from pgbench_branches; select sum(delta) from pgbench_history;")

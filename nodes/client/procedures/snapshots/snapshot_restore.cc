@@ -1,5 +1,6 @@
 #include "nodes/client/procedures/snapshots/snapshot_restore.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>
@@ -16,6 +17,7 @@
 #include "nodes/client/procedures/snapshots/name_pairs.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
+#include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::procedures {
@@ -44,6 +46,7 @@ class SnapshotRestorer {
 
   Task<Result<SnapshotRestored>> run() {
     CO_TRY(top, co_await find_top());
+    inline_bytes_ = (co_await now_.put_parts().session.inline_bytes()).value_or(0);
     if (top.now && request_.saves_target && !request_.dry_run) {
       const std::string path = is_tree(top.now) ? request_.to : parent_path(request_.to);
       CO_TRY(saved,
@@ -136,12 +139,23 @@ class SnapshotRestorer {
         co_await attempt(&SnapshotRestorer::restore_directory, pair);
       else if (has_links(pair.then) || has_links(pair.now))
         co_await attempt(&SnapshotRestorer::restore_link, pair);
+      else if (is_unchanged(pair) || crosses_groups(pair))
+        co_await attempt(&SnapshotRestorer::restore_file, pair);
       else
         files.push_back(&pair);
     }
-    co_await perform_all(env_, kSnapshotCopiesAtOnce, files.size(), [&](size_t i) {
-      return attempt(&SnapshotRestorer::restore_file, *files[i]);
-    });
+    // Each wave ends before the next begins, so that no copy loses its conflicts for ever.
+    for (size_t first = 0; first < files.size(); first += kSnapshotCopiesAtOnce)
+      co_await perform_all(
+          env_, kSnapshotCopiesAtOnce, std::min(kSnapshotCopiesAtOnce, files.size() - first),
+          [&](size_t i) { return attempt(&SnapshotRestorer::restore_file, *files[first + i]); });
+  }
+
+  // A guess that the copy is a transaction. Those of one directory would undo each other's rounds.
+  bool crosses_groups(const NamePair& pair) const {
+    const nodes::Routes& routes = now_.put_parts().session.calls().routes();
+    return pair.then->image.length > inline_bytes_ &&
+           routes.group_of(slot_of(pair.then->file.file)) != now_.group_of(pair.paths.to);
   }
 
   Task<Result<void>> clear(NamePair& pair) {
@@ -284,6 +298,7 @@ class SnapshotRestorer {
   std::map<metadata::FileHandle, FirstName> first_names_;  // by the files of the snapshot
   std::set<metadata::FileHandle> kept_;
   SnapshotRestored done_;
+  uint32_t inline_bytes_ = 0;
   bool stopped_ = false;
   bool may_inherit_acls_ = false;  // some directory of the target may have a default ACL
 };

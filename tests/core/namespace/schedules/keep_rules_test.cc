@@ -16,6 +16,7 @@ WallTime hour_of_2024(int64_t hour) { return {(1'704'067'200 + hour * 3600) * 1'
 
 Hours hours_kept(std::string_view rules, Hours hours, int64_t now = 100'000) {
   std::vector<WallTime> taken;
+  taken.reserve(hours.size());
   for (const int64_t hour : hours) taken.push_back(hour_of_2024(hour));
   for (const size_t index : unkept(*parse_keep_rules(rules), taken, hour_of_2024(now)))
     hours[index] = -1;

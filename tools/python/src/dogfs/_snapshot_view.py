@@ -21,6 +21,9 @@ class SnapshotView(Client):
     def closed(self) -> bool:
         return self._closed or self._present.closed
 
+    def _effective(self) -> Client:
+        return self
+
     def _connect(self) -> _native.Connection:
         if self._closed:
             raise ValueError("the client is closed; make another")
