@@ -33,8 +33,9 @@ void SnapshotSource::want(SnapshotNumber snapshot, SlotRange slots, KeyInterval 
 
 const std::string& SnapshotSource::unscanned(const FetchedRows::Group* group,
                                              SnapshotNumber snapshot, const std::string& begin) {
-  if (group == nullptr || !group->scanned.contains(snapshot)) return begin;
-  const KeyInterval* known = group->scanned.at(snapshot).around(begin);
+  const bool has_scanned = group != nullptr && group->scanned.contains(snapshot);
+  const KeyInterval* known = has_scanned ? group->scanned.at(snapshot).around(begin) : nullptr;
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): no caller passes a temporary
   return known != nullptr ? known->end : begin;
 }
 

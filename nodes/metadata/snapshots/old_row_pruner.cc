@@ -24,7 +24,7 @@ constexpr uint64_t kExportSnapshotSeconds = uint64_t{7} * 24 * 3600;
 struct OldRowPruner::Verdicts {
   size_t fresh = 0;
   std::optional<std::string> pass;
-  std::vector<std::string> unneeded = {};
+  std::vector<std::string> unneeded;
 };
 
 void OldRowPruner::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
@@ -73,7 +73,7 @@ bool OldRowPruner::are_all_complete() const {
 OldRowPruner::Verdicts OldRowPruner::judge_some(metadata::SnapshotSource& source) {
   metadata::OldRowJudge judge(source, root_.state().tables());
   const metadata::RowBudget budget = group_.budget();
-  Verdicts out{.pass = pass_};
+  Verdicts out{.pass = pass_, .unneeded = {}};
   for (; out.fresh < fresh_.size() && budget.left(); ++out.fresh)
     judge.judge(fresh_[out.fresh], out.unneeded);
   for (const std::string end = metadata::key::all_old_rows().end; out.pass && budget.left();) {

@@ -38,10 +38,10 @@ struct PackedFilePart {
     auto fields(this auto& self) { return std::tie(self.holder, self.row); }
   };
   std::string path;
-  std::string head = {};  // the file's row without those bytes
+  std::string head;  // the file's row without those bytes
   bool in_pieces = false;
   uint64_t from = 0;  // counts bytes of a file in pieces, and extents of any other file
-  std::vector<Bytes> bytes = {};
+  std::vector<Bytes> bytes;
   auto fields(this auto& self) {
     return std::tie(self.path, self.head, self.in_pieces, self.from, self.bytes);
   }
@@ -50,9 +50,9 @@ struct PackedFilePart {
 struct FilePart {
   PackedFilePart packed;
   FileRow head;
-  std::vector<Stretch> stretches = {};  // of a file in pieces
-  std::vector<Extent> extents = {};
-  std::map<BlockId, FileHandle> holders = {};
+  std::vector<Stretch> stretches;  // of a file in pieces
+  std::vector<Extent> extents;
+  std::map<BlockId, FileHandle> holders;
 };
 
 void append_extents_to(FileRow& row, const std::vector<Extent>& extents) {
@@ -113,7 +113,7 @@ Result<FilePart> read_file_part(const SnapshotFilePart& sent) {
   const auto head = packed ? decode<FileRow>(packed->head) : fail(packed.error());
   if (!head || !parse_path(packed->path) || packed->bytes.size() > kExtentsOfFilePart)
     return damaged_file_part();
-  FilePart part{*std::move(packed), head_of_copy(*head)};
+  FilePart part{*std::move(packed), head_of_copy(*head), {}, {}, {}};
   for (const auto& [holder, encoded] : part.packed.bytes) {
     const auto row = decode<FileRow>(encoded);
     if (!row || row->pieces.size() != (part.packed.in_pieces ? 1 : 0)) return damaged_file_part();
@@ -261,7 +261,8 @@ QueryResponse answer_query(const Tables& view, const SnapshotFileQuery& query) {
   PackedFilePart part{.path = parse_path(query.path) ? query.path : "/",
                       .head = encode(head_of_copy(*row), true),
                       .in_pieces = !row->pieces.empty(),
-                      .from = query.from};
+                      .from = query.from,
+                      .bytes = {}};
   const uint64_t next = part.in_pieces ? add_pieces_to_part(view, *file, *row, part)
                                        : add_extents_to_part(*file, *row, part);
   return SnapshotFilePart{pack(part), next};

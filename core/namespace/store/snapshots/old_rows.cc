@@ -20,7 +20,7 @@ constexpr char kEndOfKey = 0;
 struct PackedTreeSnapshot {
   TreeSnapshot record;
   uint64_t created = 0;
-  std::optional<uint64_t> keep_until = {};
+  std::optional<uint64_t> keep_until;
   auto fields(this auto& self) {
     auto& r = self.record;
     return std::tie(r.number, r.name, r.path, r.directory, self.created, r.clock, self.keep_until,
@@ -108,7 +108,7 @@ Result<OldRow> decode(std::string_view bytes) {
 }
 
 std::string encode(const TreeSnapshot& record) {
-  PackedTreeSnapshot packed{record, static_cast<uint64_t>(record.created.nanoseconds)};
+  PackedTreeSnapshot packed{record, static_cast<uint64_t>(record.created.nanoseconds), {}};
   if (record.keep_until) packed.keep_until = static_cast<uint64_t>(record.keep_until->nanoseconds);
   return pack(packed);
 }

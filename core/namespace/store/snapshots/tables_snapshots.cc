@@ -129,8 +129,11 @@ void Tables::account_for_snapshots(const key::Parsed& parsed, std::string_view v
     else
       snapshots_.records[number] = std::move(record);
   } else if (parsed.tag == Tag::kOldRow) {
-    for (const BlockId block : blocks_of_old_row(parsed, value))
-      if ((snapshots_.named_blocks[block] += sign) == 0) snapshots_.named_blocks.erase(block);
+    for (const BlockId block : blocks_of_old_row(parsed, value)) {
+      uint32_t& extents = snapshots_.named_blocks[block];
+      extents += sign;
+      if (extents == 0) snapshots_.named_blocks.erase(block);
+    }
   }
 }
 

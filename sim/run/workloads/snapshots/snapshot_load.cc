@@ -59,6 +59,9 @@ class SnapshotLoad final : public WorkloadRun {
   using Step = Task<Result<void>>;
 
   const MergedLog& log() const { return run_.simulation->census.log(); }
+  bool has_hard_links() const {
+    return run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0;
+  }
 
   Task<> work(Desk desk) {
     for (; !stopping_; co_await desk.env.sleep(run_.scenario.tree_snapshot_every))
@@ -77,6 +80,7 @@ class SnapshotLoad final : public WorkloadRun {
 
   Step round(Desk desk) {
     for (int i = 0; i < 4 && !stopping_; ++i) (void)co_await change(desk);
+    if (has_hard_links() && random_.chance(1, 3)) CO_TRY_VOID(co_await cut_linked_file(desk));
     const uint64_t choice = random_.below(8);
     if (choice == 0) CO_TRY_VOID(co_await copy_while_freed(desk));
     if (choice == 1 || choice == 4) CO_TRY_VOID(co_await cut_moved_file(desk));
@@ -123,7 +127,7 @@ class SnapshotLoad final : public WorkloadRun {
         metadata::Remove{path, false, true},
         metadata::Rename{top_ + "/in/sub", top_ + "/out/sub"},
         metadata::Remove{top_ + (random_.chance(1, 2) ? "/in/sub" : "/out/sub"), true, true}};
-    if (run_.scenario.mounts.clients + run_.scenario.mixed.clients > 0)
+    if (has_hard_links())
       changes.insert(changes.end(), 3,
                      metadata::RestoreEntry{.path = top_ + "/in/link",
                                             .step = metadata::RestoreStep::kLink,
@@ -249,6 +253,19 @@ class SnapshotLoad final : public WorkloadRun {
     CO_TRY_VOID(co_await desk.client.rename(metadata::Rename{second, first}));
     hold_up_leaders(kOutcomeHeldUp, kSnapshotHoldUp);
     CO_TRY_VOID(co_await desk.client.truncate(first, 0));
+    co_return Result<void>();
+  }
+
+  // Only a hard link leads from the snapshot to the file.
+  Step cut_linked_file(Desk desk) {
+    const std::string path = new_name();
+    CO_TRY_VOID(co_await put(desk, path, false));
+    CO_TRY_VOID(co_await desk.client.make_directory(top_ + "/in", true, {}));
+    const metadata::RestoreEntry link{
+        .path = top_ + "/in/link", .step = metadata::RestoreStep::kLink, .linked_path = path};
+    CO_TRY_VOID(co_await desk.client.put_parts().session.execute(link));
+    CO_TRY_VOID(co_await take(desk, top_ + "/in"));
+    CO_TRY_VOID(co_await desk.client.truncate(path, 0));
     co_return Result<void>();
   }
 

@@ -25,8 +25,8 @@ namespace {
 using SnapshotReader = std::function<QueryResponse(const Query&)>;
 struct ShownEntry {
   bool is_file = false;
-  std::string attributes = {};
-  std::string below = {};  // the bytes of a file; the keys below a directory
+  std::string attributes;
+  std::string below;  // the bytes of a file; the keys below a directory
 };
 using ShownTree = std::map<std::string, ShownEntry>;
 
@@ -69,7 +69,7 @@ std::string shown_keys(const SnapshotReader& read, const std::string& path, bool
 void add_shown(const SnapshotReader& read, const std::string& path, ShownTree& tree) {
   CAPTURE(path);
   const auto found = shown_answer<Attributes>(read, StatQuery{path});
-  ShownEntry& entry = tree[path] = {found.kind == EntryKind::kFile};
+  ShownEntry& entry = tree[path] = {found.kind == EntryKind::kFile, {}, {}};
   entry.attributes = fmt::format("{} {} {} {:o}", found.id, found.changes, found.length,
                                  found.inode.mode.value_or(0));
   const InodeName inode{{found.home, found.id}, {}, {path}};
