@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 import time
 
 from every_kind import mounted
@@ -27,7 +28,7 @@ def timed(cluster, *words):
 
 def put_files(cluster, path, numbers, size):
     """Each has other bytes. A directory has 100 numbers."""
-    tree = cluster.place / "tree"
+    tree = tempfile.mkdtemp(dir="/dev/shm" if size < 4096 else cluster.place)
     for number in numbers:
         os.makedirs(f"{tree}/{number // 100}", exist_ok=True)
         with open(f"{tree}/{number // 100}/file-{number}", "wb") as file:
