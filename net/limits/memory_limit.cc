@@ -33,10 +33,11 @@ uint64_t limit_in_file(const std::filesystem::path& file) {
 
 }  // namespace
 
+// Above memory.high the kernel does not kill a process, but slows it almost to a halt.
 uint64_t memory_limit(const std::filesystem::path& root) {
   uint64_t least = machine_memory(root / "proc/meminfo");
   for (const std::filesystem::path& cgroup : binding_cgroups(root, "memory"))
-    for (const char* file : {"memory.max", "memory.limit_in_bytes"})
+    for (const char* file : {"memory.max", "memory.high", "memory.limit_in_bytes"})
       least = std::min(least, limit_in_file(cgroup / file));
   return least < kNoMemoryLimit ? least : 0;
 }

@@ -44,6 +44,8 @@ TEST_CASE("the memory limit is the least of the machine's and those of a cgroup 
   CHECK_EQ(files.limit(), 2097152u);
   files.write("sys/fs/cgroup/system.slice/memory.max", "1048576\n");
   CHECK_EQ(files.limit(), 1048576u);
+  files.write("sys/fs/cgroup/system.slice/dogfs.service/memory.high", "524288\n");
+  CHECK_EQ(files.limit(), 524288u);
 }
 
 TEST_CASE("a memory limit of cgroup version 1 is found, also at the mount point of a container") {
