@@ -3,7 +3,17 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "core/base/saved_text.h"
+
 namespace dogfs::tool {
+namespace {
+
+// A Secret of Kubernetes that was made from a file ends with a line feed.
+std::string store_credential(const char* value) {
+  return std::string(without_padding(value == nullptr ? "" : value));
+}
+
+}  // namespace
 
 Result<RemoteStore> remote_store(const std::string& url) {
   const bool https = url.starts_with("https://");
@@ -28,8 +38,8 @@ Result<RemoteStore> remote_store(const std::string& url) {
   if (id == nullptr || secret == nullptr)
     return fail(Code::kInvalid,
                 "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a key of the other store");
-  out.endpoint.key = {.id = id, .secret = secret};
-  if (const char* token = std::getenv("AWS_SESSION_TOKEN")) out.endpoint.session_token = token;
+  out.endpoint.key = {.id = store_credential(id), .secret = store_credential(secret)};
+  out.endpoint.session_token = store_credential(std::getenv("AWS_SESSION_TOKEN"));
   return out;
 }
 

@@ -30,6 +30,16 @@ Error refusal_of_store(const nodes::S3Request& request, const nodes::S3Answer& a
   if (answer.status == 507 || code.contains("Quota") || code.contains("StorageFull"))
     return refusal(Code::kNoSpace, "; it is full: make room, or run dogfs backup prune");
   if (code == "NoSuchBucket") return refusal(Code::kInvalid, "; create the bucket first");
+  if (code == "RequestTimeTooSkewed")
+    return refusal(Code::kDenied, "; check the clocks of this machine and of the store");
+  if (code == "InvalidObjectState")
+    return refusal(Code::kDenied, "; the object is archived: restore it in the store first");
+  if (code == "BadDigest" || code == "IncompleteBody")
+    return refusal(Code::kUnavailable, "; the request was damaged on its way");
+  if (answer.status == 413)
+    return refusal(Code::kIo, "; raise the limit on request bodies in the store or its proxy");
+  if (answer.status == 404 && !request.query.empty())
+    return refusal(Code::kNotFound, "; name the bucket in the path of the URL, not in its host");
   if (answer.status == 404) return refusal(Code::kNotFound, "");
   if (answer.status == 416) return refusal(Code::kCorrupt, "; the object is too short");
   if (answer.status == 401 || answer.status == 403 || code == "ExpiredToken")

@@ -20,6 +20,8 @@ namespace {
 
 constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
 constexpr uint32_t kAnswerHeadBytesMax = 64 * limits::kKiB;
+// A server may refuse a larger body, and close the connection, while the body is being sent.
+constexpr size_t kBodySentAtOnceBytes = 256 * limits::kKiB;
 
 std::string query_text(const http::Query& query) {
   std::string out;
@@ -27,6 +29,13 @@ std::string query_text(const http::Query& query) {
     out += fmt::format("{}{}={}", out.empty() ? "" : "&", http::percent_encode(name),
                        http::percent_encode(value));
   return out;
+}
+
+// Proxies drop a default port from this header, which would break the signature.
+std::string host_header_of(const S3Endpoint& endpoint) {
+  std::string host = endpoint.address.to_string();
+  if (host.ends_with(endpoint.secure ? ":443" : ":80")) host.erase(host.rfind(':'));
+  return host;
 }
 
 bool is_idempotent(std::string_view method) {
@@ -59,7 +68,7 @@ std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::stri
   authorization.time = http::compact_date(now);
   authorization.scope = {authorization.time.substr(0, 8), endpoint.region, "s3"};
   authorization.payload = std::move(payload);
-  request.headers.set("host", endpoint.address.to_string());
+  request.headers.set("host", host_header_of(endpoint));
   request.headers.set("x-amz-date", authorization.time);
   request.headers.set("x-amz-content-sha256", authorization.payload);
   if (!endpoint.session_token.empty())
@@ -133,11 +142,14 @@ Task<Result<S3Answer>> S3Client::exchange(S3Request request) {
   const std::array buffers = {asio::const_buffer(head.data(), head.size()),
                               asio::const_buffer(request.body.data(), request.body.size())};
   const auto [not_sent, sent] = co_await asio::async_write(connection.stream, buffers, kTuple);
-  if (not_sent) co_return broken("closed the connection");
+  if (not_sent && (request.body.size() <= kBodySentAtOnceBytes || deadline.expired()))
+    co_return broken("closed the connection");
   const auto [error, read] =
       co_await beast_http::async_read(connection.stream, connection.buffer, parser, kTuple);
+  if (not_sent && (error || parser.get().result_int() < 300))
+    co_return broken("closed the connection");
   if (error) co_return broken("did not send a valid HTTP answer");
-  connection.reusable = parser.keep_alive();
+  connection.reusable = !not_sent && parser.keep_alive();
   S3Answer answer{.status = static_cast<int>(parser.get().result_int()), .headers = {}, .body = {}};
   for (const auto& field : parser.get()) answer.headers.add(field.name_string(), field.value());
   answer.body = std::move(parser.get().body());

@@ -15,17 +15,41 @@ namespace {
 
 // Local paths that a command may create. `put`, `get` and `sync` check their own paths.
 constexpr auto kCreatedPaths = std::to_array<std::string_view>(
-    {"FILE", "dogfs admin export LOCAL", "dogfs admin rescue --into", "--dir", "--data", "--output",
-     "--log", "--audit-log", "--root-key", "--recovery-file", "--master-key-file",
-     "--profile-file"});
+    {"FILE", "dogfs admin export LOCAL", "dogfs admin rescue --into", "dogfs backup restore --into",
+     "--dir", "--data", "--output", "--log", "--audit-log", "--root-key", "--recovery-file",
+     "--master-key-file", "--profile-file"});
 
 // Without these values, the commands show a setting instead of changing it, or skip a step.
-constexpr auto kNeverEmpty = std::to_array<std::string_view>(
-    {"dogfs sum LOCAL", "dogfs find --name", "dogfs trash SECONDS", "dogfs trash restore --to",
-     "dogfs mount --snapshot", "dogfs snapshot create NAME", "dogfs snapshot diff NAME",
-     "dogfs snapshot diff LATER", "dogfs snapshot restore NAME", "dogfs snapshot restore --to",
-     "dogfs snapshot schedule --keep", "dogfs admin inline SIZE", "dogfs admin stand-ins STATE",
-     "dogfs admin policy --policy", "dogfs admin policy --content", "dogfs admin rescue --export"});
+constexpr auto kNeverEmpty = std::to_array<std::string_view>({"dogfs sum LOCAL",
+                                                              "dogfs find --name",
+                                                              "dogfs trash SECONDS",
+                                                              "dogfs trash restore --to",
+                                                              "dogfs backup --every",
+                                                              "dogfs backup --keep",
+                                                              "dogfs backup prune --keep",
+                                                              "dogfs backup restore --into",
+                                                              "dogfs mount --snapshot",
+                                                              "dogfs snapshot create NAME",
+                                                              "dogfs snapshot diff NAME",
+                                                              "dogfs snapshot diff LATER",
+                                                              "dogfs snapshot restore NAME",
+                                                              "dogfs snapshot restore --to",
+                                                              "dogfs snapshot schedule --keep",
+                                                              "dogfs admin inline SIZE",
+                                                              "dogfs admin stand-ins STATE",
+                                                              "dogfs admin policy --policy",
+                                                              "dogfs admin policy --content",
+                                                              "dogfs admin rescue --export"});
+
+// Nobody can tell whether "--every 24" means seconds or hours.
+constexpr auto kIntervals =
+    std::to_array<std::string_view>({"dogfs backup --every", "dogfs snapshot schedule --every"});
+
+std::string flaw_of_interval(const std::string& value) {
+  return !value.empty() && value.find_first_not_of("0123456789.") == std::string::npos
+             ? "the time has no unit; write it like 30m, 12h or 1d"
+             : "";
+}
 
 std::string flaw_of_created_path(const std::string& path) {
   const auto checked = check_on_this_machine(path);
@@ -76,6 +100,7 @@ void add_argument_checks(CLI::App& command) {
     };
     if (std::ranges::any_of(kCreatedPaths, is_named)) option->check(flaw_of_created_path);
     if (std::ranges::any_of(kNeverEmpty, is_named)) option->check(flaw_of_empty_value);
+    if (std::ranges::any_of(kIntervals, is_named)) option->check(flaw_of_interval);
   }
   for (CLI::App* below : command.get_subcommands([](CLI::App*) { return true; }))
     add_argument_checks(*below);

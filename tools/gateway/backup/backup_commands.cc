@@ -46,11 +46,15 @@ nlohmann::json backup_json(const backup::Manifest& manifest) {
           {"complete", manifest.is_complete()}};
 }
 
+Result<metadata::KeepRules> backups_to_keep(const std::string& rules) {
+  return metadata::parse_keep_rules(rules == "all" ? "" : rules);
+}
+
 Task<Result<void>> prune_backups(StoreSession& session, Output& output, BackupRequest request) {
   backup::PruneOptions options{
       .remove = request.remove, .dry_run = request.dry_run, .observer = session.observer()};
   if (request.keep) {
-    CO_TRY(keep, metadata::parse_keep_rules(*request.keep));
+    CO_TRY(keep, backups_to_keep(*request.keep));
     options.keep = std::move(keep);
   }
   CO_TRY(pruned, co_await backup::prune(session.repository(), std::move(options)));
@@ -108,7 +112,7 @@ Task<Result<void>> record_end_of_backup(nodes::Client& client, metadata::RecordB
 Task<Result<void>> make_backup(Context context, BackupRequest request) {
   CO_TRY(path, remote_path(request.path));
   request.path = std::move(path);
-  if (request.keep) CO_TRY_VOID(metadata::parse_keep_rules(*request.keep));
+  if (request.keep) CO_TRY_VOID(backups_to_keep(*request.keep));
   metadata::RecordBackupRun run{.name = name_of_backup(request)};
   if (!request.every.empty()) {
     CO_TRY(seconds, parse_age(request.every, 'h'));
@@ -166,6 +170,9 @@ Task<Result<void>> verify_backups(StoreSession& session, Output& output, BackupR
         "the store is damaged, which affects {} of {}; to store the data again, run {}a backup",
         found.damaged_backups.size(), counted(found.backups, "backup"),
         request.repair ? "" : "dogfs backup verify --repair and then ");
+  if (found.backups == 0)
+    co_return fail(Code::kNotFound,
+                   "the store has no backups: no run has finished, or they were removed");
   output.line(fmt::format("{} {} intact{}", counted(found.backups, "backup"),
                           agreeing(found.backups, "is", "are"),
                           request.quick ? "; the data were not read" : ""));

@@ -21,11 +21,18 @@ using StorePath = std::filesystem::path;
 
 Result<void> sync_store_folder(const StorePath& folder) {
   TRY(opened, LocalHandle::open(AT_FDCWD, folder, O_RDONLY | O_DIRECTORY));
-  return opened.sync();
+  // Some network file systems cannot sync a directory.
+  if (::fsync(opened.number()) == 0 || errno == EINVAL || errno == ENOTSUP) return {};
+  return fail_errno(errno, folder.native());
 }
 
 Result<void> make_store_folder(const StorePath& folder) {
   if (::mkdir(folder.c_str(), 0700) == 0) return sync_store_folder(folder / "..");
+  if (errno == ENOENT)
+    return fail(Code::kNotFound,
+                "the directory above {:?} is missing; mount or create it, or begin an S3 store "
+                "with https://",
+                folder.native());
   return errno == EEXIST ? Result<void>() : fail_errno(errno, folder.native());
 }
 

@@ -1,6 +1,7 @@
 #include "tools/gateway/backup/local_attributes.h"
 
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <chrono>
 #include <set>
@@ -75,6 +76,8 @@ bool LocalAttributes::set_acl(int inode, const char* attribute, const metadata::
     if (const auto id = entry.is_named() ? id_of(entry.name, entry.tag == metadata::AclTag::kGroup)
                                          : kNoLocalId)
       entries.emplace(1U << (std::to_underlying(entry.tag) - 1), *id, entry.rights);
+  if (entries.size() < acl.entries.size())
+    left_out_("ACL entries for users and groups that this machine lacks are left out");
   Encoder value;
   value.u32(2);
   for (const auto& [tag, id, rights] : entries) value.u16(tag).u16(rights).u32(id);
@@ -84,6 +87,11 @@ bool LocalAttributes::set_acl(int inode, const char* attribute, const metadata::
 Result<void> LocalAttributes::apply(int inode, const metadata::EntryImage& image) {
   uint32_t mode = set_owner(inode, "", image);
   const metadata::Protection& protection = image.attributes.protection;
+  // An inherited or earlier ACL would give rights that the saved mode does not give.
+  if (image.attributes.mode) {
+    ::fremovexattr(inode, "system.posix_acl_access");
+    if (image.is_directory) ::fremovexattr(inode, "system.posix_acl_default");
+  }
   bool has_all = set_acl(inode, "system.posix_acl_default", protection.default_acl);
   const auto set = [&](const std::string& name, const std::string& value) {
     has_all &= ::fsetxattr(inode, name.c_str(), value.data(), value.size(), 0) == 0;
@@ -100,8 +108,15 @@ Result<void> LocalAttributes::apply(int inode, const metadata::EntryImage& image
   }
   if (!has_all)
     left_out_("extended attributes and ACLs that this file system refuses are left out");
-  TRY_VOID(checked_call(::fchmod(inode, mode), "its mode"));
-  return checked_call(::futimens(inode, local_times_of(image).data()), "its times");
+  // A disk with FAT, or a network share, still gets the bytes.
+  const auto unless_refused = [this](int result, std::string_view name) {
+    if (result == 0 || (errno != EPERM && errno != ENOTSUP && errno != ENOSYS))
+      return checked_call(result, name);
+    left_out_("modes and times that this file system refuses are left out");
+    return Result<void>();
+  };
+  TRY_VOID(unless_refused(::fchmod(inode, mode), "its mode"));
+  return unless_refused(::futimens(inode, local_times_of(image).data()), "its times");
 }
 
 Result<void> LocalAttributes::apply(int directory, const std::string& name,

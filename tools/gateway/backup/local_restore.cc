@@ -26,10 +26,12 @@ namespace {
 
 using backup::Record;
 
-// A file or a link in the way goes.
+// A link or a special file in the way goes.
 Result<LocalHandle> enter_local_directory(int parent, const std::string& name) {
   struct stat status{};
   const bool exists = ::fstatat(parent, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0;
+  if (S_ISREG(status.st_mode))
+    return fail(Code::kExists, "a file is in the place of this directory; move the file away");
   if (exists && !S_ISDIR(status.st_mode))
     TRY_VOID(checked_call(::unlinkat(parent, name.c_str(), 0), name));
   if (!S_ISDIR(status.st_mode)) TRY_VOID(checked_call(::mkdirat(parent, name.c_str(), 0700), name));
@@ -121,7 +123,7 @@ class LocalRestore {
     const auto done = co_await restore_entry(directory, path, record);
     if (done) co_return;
     if (backup::is_transient(done.error()) || done.error().is(Code::kNoSpace))
-      crew_.stop(done.error());
+      crew_.stop(done.error().in(fmt::format("{:?}", path)));
     crew_.note_failure(path, done.error());
   }
 
@@ -171,16 +173,21 @@ class LocalRestore {
         co_return attributes_.apply(present->number(), record.image);
       }
     }
+    if (struct stat status{};
+        ::fstatat(directory, record.name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+        S_ISDIR(status.st_mode))
+      co_return fail(Code::kExists,
+                     "a directory is in the place of this file; move the directory away");
     // A repeated restore finds the same name, and removes it.
     const std::string partial =
         fmt::format(".dogfs-restore-{:016x}", Digest().add(record.name).value());
     ::unlinkat(directory, partial.c_str(), 0);
     Result<void> made;
-    if (linked.empty())
+    if (linked.empty() || ::linkat(AT_FDCWD, linked.c_str(), directory, partial.c_str(), 0) != 0) {
       made = co_await make(directory, partial, record);
-    else
-      made =
-          checked_call(::linkat(AT_FDCWD, linked.c_str(), directory, partial.c_str(), 0), linked);
+      if (made && !linked.empty())
+        tell_once("hard links that this file system refuses become copies");
+    }
     if (made)
       made = checked_call(::renameat(directory, partial.c_str(), directory, record.name.c_str()),
                           "its name");

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <sys/random.h>
 
+#include "core/base/saved_text.h"
 #include "core/base/words.h"
 #include "net/limits/cores.h"
 #include "net/runtime.h"
@@ -34,8 +35,12 @@ Result<crypto::Key> read_backup_key(const StoreRequest& request) {
   if (file.empty())
     return fail(Code::kInvalid,
                 "give --key-file or DOGFS_BACKUP_KEY_FILE; to make a key: dogfs backup key FILE");
-  TRY(text, read_small_file(file));
-  std::erase_if(text, [](char c) { return c == ' ' || c == '\n' || c == '\r'; });
+  TRY(bytes, read_small_file(file));
+  const auto lines = saved_lines(bytes);
+  if (!lines) return fail(lines.error().in(file));
+  std::string text;  // a key from paper comes in groups and lines
+  for (const SavedLine& line : *lines) text += saved_value(without_comment(line.text));
+  std::erase_if(text, [](char c) { return c == ' ' || c == '\t'; });
   if (const auto key = crypto::key_from(crypto::from_hex(text).value_or(""))) return *key;
   return fail(Code::kInvalid, "{} holds no backup key, which has 64 hexadecimal digits", file);
 }
@@ -60,8 +65,10 @@ StoreSession::~StoreSession() = default;
 
 Result<void> StoreSession::open_bucket(const StoreRequest& request) {
   TRY(remote, remote_store(request.address));
-  if (auto region = option_or_variable(request.region, std::getenv("AWS_REGION")); !region.empty())
-    remote.endpoint.region = std::move(region);
+  const std::string region =
+      option_or_variable(option_or_variable(request.region, std::getenv("AWS_REGION")),
+                         std::getenv("AWS_DEFAULT_REGION"));
+  if (!region.empty()) remote.endpoint.region = without_padding(region);
   if (request.address.starts_with("https://")) {
     tls_ = std::make_unique<net::TlsClient>(env_, remote.endpoint.address.host);
     TRY_VOID(tls_->load(request.authorities));
