@@ -78,6 +78,7 @@ VARIABLES = {
     "DOGFS_FINGERPRINT": "Trust only the certificate authority with this fingerprint",
     "DOGFS_OIDC_CLIENT_SECRET": "A gateway's client secret for [single sign-on](sso.md)",
     "DOGFS_BACKUP_KEY_FILE": "The file with the key of [backups](data/backup.md)",
+    "AWS_DEFAULT_REGION": "The region of a backup store, if `AWS_REGION` is not set",
     "AWS_REGION": "The region of the store of `dogfs backup`",
     "AWS_ACCESS_KEY_ID": "The access key for the store of `dogfs import s3` and `dogfs backup`",
     "AWS_SECRET_ACCESS_KEY": "The secret of that access key",
