@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <set>
 
 #include <fmt/format.h>
@@ -19,18 +20,22 @@ constexpr int64_t kPendingSecondsMax = int64_t{7} * 86'400;
 
 Task<Result<void>> verify_pack(Repository& repository, Pack& pack, Survey& survey,
                                Observer observer) {
-  const auto read = co_await repository.store().get(pack.name, {});
-  if (!read && !is_damage(read.error())) co_return fail(read.error());
-  const std::string_view bytes = read ? read->text() : "";
-  pack.damaged = pack.damaged || !repository.table_in(pack, bytes);
-  for (size_t number = pack.first; number < pack.end; ++number) {
-    const PackedBlob& blob = repository.index()[number];
-    if (blob.offset < bytes.size() &&
-        repository.sealer().open(blob.id, bytes.substr(blob.offset, blob.length)))
-      continue;
-    survey.readable[number] = false;
-    pack.damaged = true;
+  std::vector<size_t> unread(pack.end - pack.first);
+  std::iota(unread.begin(), unread.end(), pack.first);
+  bool has_table = false;
+  for (int reads = 0; reads < kReadsBeforeDamage && (!has_table || !unread.empty()); ++reads) {
+    const auto read = co_await repository.store().get(pack.name, {});
+    if (!read && !is_damage(read.error())) co_return fail(read.error());
+    const std::string_view bytes = read ? read->text() : "";
+    has_table = has_table || repository.table_in(pack, bytes);
+    std::erase_if(unread, [&](size_t number) {
+      const PackedBlob& blob = repository.index()[number];
+      return blob.offset < bytes.size() &&
+             repository.sealer().open(blob.id, bytes.substr(blob.offset, blob.length));
+    });
   }
+  for (const size_t number : unread) survey.readable[number] = false;
+  pack.damaged = pack.damaged || !has_table || !unread.empty();
   observer.advances(pack.bytes);
   co_return Result<void>();
 }

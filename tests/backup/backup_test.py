@@ -3,6 +3,7 @@
     python3 tests/backup/backup_test.py PROGRAM [-k NAME]
 """
 
+import itertools
 import os
 import re
 import unittest
@@ -240,6 +241,38 @@ class Backups(mounted.MachineCase):
         self.dogfs(*self.restore, self.top + "/other", "--backup", 2, "--into", self.local)
         self.assertEqual((self.local / "other").read_bytes(), other)
         self.dogfs("rm", self.top + "/folder/dog")
+
+    def fail_one_read(self, beginning, number):
+        reads = itertools.count()
+        self.store.meddle = lambda request: (
+            request.startswith("GET " + beginning) and next(reads) == number and (200, "Noise"))
+
+    def test_a_repair_deletes_no_data_for_one_bad_download(self):
+        """restic 3275"""
+        self.dogfs(*self.backup)
+        for number, options in (0, ["--quick"]), (0, []), (1, []):
+            self.fail_one_read("packs/data", number)
+            self.cluster.run(*self.verify, "--repair", *options)
+            self.dogfs(*self.verify)
+
+    def test_a_prune_keeps_the_data_of_a_listed_backup_that_it_cannot_get(self):
+        """restic 4895"""
+        self.dogfs(*self.backup)
+        self.store.refuse("GET backups/", 404, "NoSuchKey")
+        pruned = self.cluster.run(*self.prune)
+        self.store.meddle = lambda request: None
+        self.dogfs(*self.verify)
+        self.assert_fails(pruned, 7, "nothing was deleted")
+
+    def test_a_restore_does_not_guess_among_clusters(self):
+        """restic 503"""
+        self.follow()
+        other = self.new_cluster("--meta", 1, "--chunk", 1, "--policy", "rep-1")
+        other.dogfs("mkdir", self.top)
+        other.dogfs(*self.backup, "--key-file", self.cluster.place / "key",
+                    variables={"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"})
+        self.fails(self.mirror, 2, "--backup 1", "--backup 2")
+        self.assertEqual(self.summary(*self.mirror, "--backup", 1)["unchanged"], 1)
 
     def test_a_missing_source_deletes_nothing(self):
         """minio/mc 2048"""

@@ -91,6 +91,22 @@ class RestoredCluster(mounted.MachineCase):
         self.assertEqual(seen_in_directory(self.safe.place / "home", False),
                          seen_in_directory(new.mounts[0].directory / "home", False))
 
+    def test_equal_files_that_were_linked_later_are_separated(self):
+        """restic 836"""
+        cluster = self.secure_cluster()
+        top = cluster.mount("--shared").directory
+        (top / "source").mkdir()
+        for name, mode in ("private", 0o600), ("public", 0o644):
+            (top / "source" / name).write_bytes(b"the same bytes")
+            (top / "source" / name).chmod(mode)
+        cluster.dogfs("backup", "/source", "store")
+        cluster.dogfs("backup", "restore", "store", "--to", "/copy")
+        (top / "copy/public").unlink()
+        (top / "copy/public").hardlink_to(top / "copy/private")
+        cluster.dogfs("backup", "restore", "store", "--to", "/copy")
+        self.assertEqual(seen_in_directory(cluster.mount("--shared").directory / "copy", False),
+                         seen_in_directory(top / "source", False))
+
     def write_sample(self, file):
         cluster, _ = self.filled(size_max=60)
         cluster.dogfs("backup", "/", store := self.safe.place / "sample")

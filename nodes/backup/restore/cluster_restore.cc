@@ -281,6 +281,8 @@ class ClusterRestore {
     FileToWrite file{pairing.path, around.dormant_path.empty() ? pairing.path : around.dormant_path,
                      *std::move(pairing.saved), around.mode};
     if (is_same) file.present = pairing.present->file;
+    file.separates = file.record.link_group == 0 && file.record.sequence == 0 && pairing.present &&
+                     pairing.present->more_names > 0;
     const uint64_t bytes = file.record.image.data_bytes();
     co_await crew_.start_file(children, bytes, write(std::move(file)));
   }

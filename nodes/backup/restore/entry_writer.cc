@@ -85,7 +85,7 @@ Task<Result<void>> EntryWriter::put(std::string path, Record record, metadata::R
 // An earlier attempt may have succeeded unheard.
 Task<Result<void>> EntryWriter::attempt(FileToWrite file, metadata::RestoreEntry step,
                                         bool repeated) {
-  if (repeated || step.donor.file) {
+  if ((repeated || step.donor.file) && !file.separates) {
     auto shared = co_await send(step);
     if (shared) observer_.advances(step.image.data_bytes());
     if (shared || !(shared.error().is(Code::kNotFound) || shared.error().is(Code::kTooLarge)))

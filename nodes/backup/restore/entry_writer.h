@@ -21,7 +21,8 @@ struct FileToWrite {
   Record record;
   metadata::RestoreMode mode = metadata::RestoreMode::kAsPut;
   metadata::FileHandle present =
-      {};  // a file at that path that is as it should be, but for its links
+      {};                  // a file at that path that is as it should be, but for its links
+  bool separates = false;  // the file at that path has hard links, and the record has none
 };
 
 class EntryWriter {

@@ -21,14 +21,23 @@ bool covers(const Manifest& manifest, std::string_view path) {
 Result<Manifest> choose_manifest(const Manifests& all, std::optional<uint64_t> number,
                                  std::string_view path) {
   const Manifest* chosen = nullptr;
+  const Manifest* of_other_cluster = nullptr;
   for (const Manifest& manifest : all.intact) {
     if (!covers(manifest, path) || (number ? manifest.number != number : !manifest.is_complete()))
       continue;
     if (chosen != nullptr && path.empty() && chosen->path != manifest.path)
       return fail(Code::kInvalid, "the store has backups of {:?} and of {:?}; name a path",
                   chosen->path, manifest.path);
+    if (chosen != nullptr && chosen->cluster != manifest.cluster) of_other_cluster = chosen;
     chosen = &manifest;
   }
+  // The newest backup may be that of an empty cluster that is waiting for this restore.
+  if (!number && of_other_cluster != nullptr)
+    return fail(Code::kInvalid,
+                "the store has backups of several clusters; give --backup {} for cluster {:016x}, "
+                "or --backup {} for cluster {:016x}; see: dogfs backup list",
+                of_other_cluster->number, of_other_cluster->cluster.value, chosen->number,
+                chosen->cluster.value);
   for (const Manifest& damaged : all.damaged)
     if (number ? damaged.number == number : chosen == nullptr || damaged.number > chosen->number)
       return fail(Code::kCorrupt, "the object {} is damaged; choose another backup with --backup",

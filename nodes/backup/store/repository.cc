@@ -36,7 +36,12 @@ uint64_t table_size_in(std::string_view end) {
 Task<Result<void>> read_manifest(Repository& repository, std::string name, Manifest& into) {
   const auto bytes = co_await repository.get_document(name);
   if (!bytes && !is_damage(bytes.error())) co_return fail(bytes.error());
-  if (!bytes && bytes.error().is(Code::kNotFound)) co_return Result<void>();
+  // A prune deletes the data of every backup that is left out here, so the listing must agree.
+  if (!bytes && bytes.error().is(Code::kNotFound)) {
+    CO_TRY(listed, co_await repository.list(name.substr(0, name.find('/'))));
+    if (!std::ranges::binary_search(listed, name, {}, &StoredObject::name))
+      co_return Result<void>();
+  }
   if (bytes) into = decode_manifest(bytes->text()).value_or(Manifest());
   into.number = leading_number(name.substr(name.find('/') + 1));
   into.object = std::move(name);
@@ -133,8 +138,10 @@ Task<Result<void>> Repository::put_document(std::string name, std::string plain)
 }
 
 Task<Result<Buffer>> Repository::get_document(std::string name) {
-  CO_TRY(sealed, co_await store_.get(name, {}));
-  if (auto plain = sealer_.open_document(name, sealed.text())) co_return *std::move(plain);
+  for (int reads = 0; reads < kReadsBeforeDamage; ++reads) {
+    CO_TRY(sealed, co_await store_.get(name, {}));
+    if (auto plain = sealer_.open_document(name, sealed.text())) co_return *std::move(plain);
+  }
   co_return fail(Code::kCorrupt, "the object {} is damaged", name);
 }
 
@@ -205,11 +212,14 @@ Task<Result<void>> Repository::load_table(size_t number) {
     bytes = std::min({bytes, pack.bytes, kObjectBytesMax});
     return store_.get(pack.name, {pack.bytes - bytes, bytes});
   };
-  auto end = co_await read_end(4 * limits::kKiB);
-  if (end && table_size_in(end->text()) > end->size())
-    end = co_await read_end(table_size_in(end->text()));
-  if (!end && !is_damage(end.error())) co_return fail(end.error());
-  const auto table = end ? table_in(pack, end->text()) : std::nullopt;
+  std::optional<Buffer> table;
+  for (int reads = 0; !table && reads < kReadsBeforeDamage; ++reads) {
+    auto end = co_await read_end(4 * limits::kKiB);
+    if (end && table_size_in(end->text()) > end->size())
+      end = co_await read_end(table_size_in(end->text()));
+    if (!end && !is_damage(end.error())) co_return fail(end.error());
+    if (end) table = table_in(pack, end->text());
+  }
   pack.damaged = !table;
   if (table) index_.add_table(number, table->text());
   co_return Result<void>();

@@ -19,6 +19,9 @@ namespace dogfs::backup {
 // Larger blobs are encrypted off the event loop, and read by a request of their own.
 inline constexpr size_t kSmallBlobBytes = 128 * limits::kKiB;
 
+// A download can be bad while the object is intact, and a repair deletes damaged objects.
+inline constexpr int kReadsBeforeDamage = 3;
+
 struct RepositoryOptions {
   crypto::Key key{};
   std::function<void(const std::string&)> notice = [](const std::string&) {};
