@@ -151,7 +151,7 @@ dogfs_library(files       tools/dogfs/files    LINK keys session transfer health
 dogfs_library(admin       tools/dogfs/admin    LINK files health)
 dogfs_library(recovery    tools/dogfs/recovery LINK session transfer recovery_procedures node_metadata)
 dogfs_library(server      tools/dogfs/server   LINK session recovery node_metadata node_chunk)
-dogfs_library(tool_gateway tools/gateway   LINK security server gateway backup tls)
+dogfs_library(tool_gateway tools/gateway   LINK security server gateway backup mount tls)
 dogfs_library(tool_mount  tools/mount      LINK server mount gateway_http PkgConfig::fuse3)
 dogfs_program(dogfs       tools/main       LINK cluster_commands security files admin recovery server tool_mount tool_gateway)
 dogfs_optional(dogfs tool_gateway DOGFS_GATEWAY)

@@ -274,6 +274,12 @@ class Backups(mounted.MachineCase):
         self.fails(self.mirror, 2, "--backup 1", "--backup 2")
         self.assertEqual(self.summary(*self.mirror, "--backup", 1)["unchanged"], 1)
 
+    def test_a_local_restore_gives_names_outside_utf8_as_a_mount_does(self):
+        data = self.put("%dogfs%caf%E9")
+        self.dogfs(*self.backup)
+        self.dogfs(*self.restore, "--into", self.local)
+        self.assertEqual((self.local / os.fsdecode(b"caf\xe9")).read_bytes(), data)
+
     def test_a_missing_source_deletes_nothing(self):
         """minio/mc 2048"""
         self.follow()

@@ -18,6 +18,7 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/backup/entries.h"
+#include "nodes/mount/translation/escaped_names.h"
 #include "tools/gateway/backup/local_attributes.h"
 #include "tools/gateway/backup/local_io.h"
 
@@ -119,6 +120,7 @@ class LocalRestore {
   }
 
   Task<> restore(int directory, std::string path, Record record) {
+    record.name = mount::local_name(record.name);
     path += '/' + record.name;
     const auto done = co_await restore_entry(directory, path, record);
     if (done) co_return;
