@@ -17,7 +17,6 @@ class Backups(mounted.MachineCase):
     def setUpClass(cls):
         cls.cluster = mounted.LocalCluster()
         cls.addClassCleanup(cls.cluster.close)
-        cls.cluster.environment |= {"DOGFS_GC_GRACE": "1s"}
         cls.cluster.up(*mounted.SMALL, "--gateway")
         cls.cluster.environment |= {"DOGFS_BACKUP_KEY_FILE": "key", "AWS_ACCESS_KEY_ID": "id",
                                     "AWS_SECRET_ACCESS_KEY": "secret"}
