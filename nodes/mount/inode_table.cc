@@ -96,6 +96,8 @@ bool InodeTable::accept(Inode& inode, metadata::InodeStatus status, Asked asked)
         inode.open && inode.open->is_committing && status.changes == known->changes + 1;
     if ((!is_same && !may_be_own) || (is_same && status.length != known->length))
       note_foreign_change(inode);
+    // The kernel may still have the name that the file has lost.
+    if (status.links < known->links) inode.doubtful_until = env_.now() + cache_for_;
     if (inode.open && (!is_same || status.length != known->length)) inode.open->places = nullptr;
   }
   inode.fresh_until = status.partial ? Instant() : asked.when + cache_for_;
