@@ -29,8 +29,7 @@ Task<Result<Buffer>> read_joined(std::shared_ptr<BlockReader> reader, uint64_t o
   co_return Buffer::join(bytes.pieces);
 }
 
-Task<Result<metadata::CommittedBlock>> feed_writer(BlockWriter& writer,
-                                                   const BlockCopier::Copy& copy) {
+Task<Result<metadata::CommittedBlock>> feed_writer(BlockWriter& writer, BlockCopier::Copy copy) {
   const size_t stripe = size_t{copy.to.policy.data_shards()} * copy.to.cell_bytes;
   const size_t batch = std::max<size_t>(1, kCopierBatchBytes / stripe) * stripe;
   for (uint64_t at = 0; at < copy.to.next.length; at += batch) {
@@ -76,7 +75,7 @@ Task<Result<std::vector<metadata::DurableShard>>> BlockCopier::write(Copy copy) 
   co_return std::move(written->shards);
 }
 
-Task<> BlockCopier::stream(Nursery& children, std::shared_ptr<BlockWriter> writer, const Copy& copy,
+Task<> BlockCopier::stream(Nursery& children, std::shared_ptr<BlockWriter> writer, Copy copy,
                            Result<metadata::CommittedBlock>& written) {
   children.spawn(BlockWriter::run(writer));
   written = co_await feed_writer(*writer, copy);

@@ -61,7 +61,7 @@ class BlockCopier {
   const Parts& parts() const { return parts_; }
 
  private:
-  static Task<> stream(Nursery& children, std::shared_ptr<BlockWriter> writer, const Copy& copy,
+  static Task<> stream(Nursery& children, std::shared_ptr<BlockWriter> writer, Copy copy,
                        Result<metadata::CommittedBlock>& written);
 
   const Parts parts_;

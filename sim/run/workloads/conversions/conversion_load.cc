@@ -104,7 +104,10 @@ class ConversionLoad final : public WorkloadRun {
     for (const uint64_t length : std::array<uint64_t, 3>{1500, 9000, 30'000}) {
       const bool copied = length == 9000;
       const std::string name = fmt::format("/f{}", ++names_);
-      const std::string path = (copied ? kNeverConverted : kConvertedFiles) + name;
+      std::string path = kConvertedFiles + name;
+      std::string copy = kNeverConverted + name;
+      // Only the conversion of its oldest file can weaken a shared block.
+      if (copied && random_.chance(1, 3)) std::swap(path, copy);
       std::string bytes(make_bytes(length, names_).text());
       nodes::MemorySource source(bytes);
       nodes::PutOptions options;
@@ -113,8 +116,7 @@ class ConversionLoad final : public WorkloadRun {
       if (random_.chance(1, 4)) bytes.resize(length / 3);
       if (bytes.size() < length && !co_await client.truncate(path, bytes.size())) continue;
       co_await remember(client, path, bytes);
-      if (copied && co_await client.copy(path, kConvertedFiles + name, false))
-        co_await remember(client, kConvertedFiles + name, bytes);
+      if (copied && co_await client.copy(path, copy, false)) co_await remember(client, copy, bytes);
     }
     if (auto log = co_await client.open_append(kConvertedLog, {})) {
       const std::string line = fmt::format("line {}\n", names_);

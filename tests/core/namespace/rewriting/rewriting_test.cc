@@ -206,7 +206,10 @@ TEST_CASE("rows from before a recoding adopt its shards, and never order them de
   fs.set_policy("/a", "rs-4-2");
   fs.step("/a");
   const PlacedBlock next = std::get<ConversionBegun>(fs.done(fs.begin(block))).next;
-  SUBCASE("before its mark") { fs.machine = std::move(earlier); }
+  SUBCASE("before its mark") {
+    fs.machine = std::move(earlier);
+    fs.slots = {};
+  }
   SUBCASE("while it ran") {}
   fs.done(fs.lead(RaiseIncarnation{}));
   if (fs.row(block).converts_to) fs.done(fs.begin(block));
