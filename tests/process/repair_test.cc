@@ -116,6 +116,7 @@ TEST_CASE("a chunk server is emptied, and then removed") {
     arguments.insert(arguments.begin(), "admin");
     return cluster.dogfs(arguments);
   };
+  REQUIRE_EQ(admin({"stand-ins", "off"}).exit_code, 0);  // so that puts need three servers
   CHECK_EQ(admin({"ok-to-stop", "chunk-1", "chunk-2", "chunk-3"}).exit_code, 4);
   CHECK_EQ(admin({"ok-to-stop", "chunk-2"}).exit_code, 0);
   CHECK_EQ(admin({"drain", "chunk-1", "chunk-2"}).exit_code, 4);  // four are needed
