@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/recoded_generation.h"
@@ -14,6 +15,9 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/conversions.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/small_joins.h"
+#include "nodes/transport/session.h"
 #include "sim/check/content.h"
 #include "sim/run/cluster/desk.h"
 #include "sim/run/faults/drawn_faults.h"
@@ -84,6 +88,7 @@ class ConversionLoad final : public WorkloadRun {
         co_await desk.env.sleep(500ms);
     while (!stopping_) {
       co_await add_files(desk);
+      co_await join_aged_file(desk.client);
       const auto rate = random_.chance(1, 4) ? std::optional(random_.below(4) << 16) : std::nullopt;
       if (random_.chance(1, 3))
         co_await convert(desk, "/", draw_policy(false), rate);
@@ -122,6 +127,32 @@ class ConversionLoad final : public WorkloadRun {
       const std::string line = fmt::format("line {}\n", names_);
       if (const auto offset = co_await (*log)->append(Buffer::copy(line))) lines_[*offset] = line;
       std::ignore = co_await client.close_appends((*log)->file());
+    }
+  }
+
+  // Joins a moved file and a new inline file, with each of them as the target in turn.
+  Task<> join_aged_file(nodes::Client& client) {
+    const auto aged = std::ranges::find_if(files_, [this](const auto& named) {
+      const File& file = named.second;
+      return named.first.starts_with(kConvertedTree) && file.attributes.is_inline() &&
+             !row_of(file).extents.empty();
+    });
+    if (aged == files_.end()) co_return;
+    std::pair target(aged->first, aged->second.bytes);
+    std::pair source(fmt::format("{}/f{}", kConvertedFiles, ++names_), std::string("news"));
+    nodes::MemorySource news(source.second);
+    if (!co_await client.put(source.first, news, {})) co_return;
+    files_.erase(aged);
+    if (figures_["aged_files_joined"] % 2 == 1) std::swap(target, source);
+    const std::string bytes = target.second + source.second;
+    const auto joined = co_await client.concatenate(target.first, std::vector(1, source.first));
+    if (joined) {
+      ++figures_["aged_files_joined"];
+      co_await remember(client, target.first, bytes);
+    } else if (nodes::refuses_mixed_join(joined.error()) &&
+               (co_await client.put_parts().session.inline_bytes()).value_or(0) >= bytes.size()) {
+      run_.violations.add(Oracle::kLinearizability, "the small files {} and {} no longer join",
+                          target.first, source.first);
     }
   }
 
@@ -228,7 +259,7 @@ class ConversionLoad final : public WorkloadRun {
   bool verified_ = false;
 };
 
-// The model of concatenations knows a file as inline for ever, so runs with cold files have none.
+// The model of files knows a file as inline for ever, so only join_aged_file() joins cold files.
 // The mixed clients expect blocks to be exactly as strong as their files say.
 // Smaller files pay for the time that the conversions take.
 void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
@@ -270,7 +301,8 @@ WorkloadKind conversions_workload() {
       .is_in = [](const Scenario& scenario) { return scenario.convert_every > 0s; },
       .make = make_workload<ConversionLoad>,
       .redraw = redraw_with_conversions,
-      .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked"},
+      .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked",
+                  "aged_files_joined"},
       .floors = {{"conversions_judged", 15}, {"blocks_recoded", 500}, {"inline_files_moved", 20}},
       .mutants = {rewriter_mutants()}};
 }
