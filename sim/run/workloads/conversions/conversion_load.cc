@@ -224,6 +224,7 @@ class ConversionLoad final : public WorkloadRun {
       ++figures_["conversions_judged"];
       break;
     }
+    for (int order = 0; whole && order < 2; ++order) co_await join_aged_file(desk.client);
     co_await read_all(desk);
   }
 
@@ -260,13 +261,12 @@ class ConversionLoad final : public WorkloadRun {
 };
 
 // The model of files knows a file as inline for ever, so only join_aged_file() joins cold files.
-// The mixed clients expect blocks to be exactly as strong as their files say.
 // Smaller files pay for the time that the conversions take.
 void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
   Random random = Random(seed).fork("conversions");
   ClusterShape& shape = scenario.cluster;
   const auto is_large = [](const Workload& load) { return load.size_min > 32 << 10; };
-  if (shape.older_build || shape.groups.names > 0 || scenario.mixed.clients > 0 ||
+  if (shape.older_build || shape.groups.names > 0 ||
       std::ranges::any_of(scenario.workload, is_large) || !random.chance(1, 5))
     return;
   scenario.convert_every = draw_duration(random, 1s, 4s);

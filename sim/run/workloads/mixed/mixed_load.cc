@@ -1,5 +1,6 @@
 #include "sim/run/workloads/mixed/mixed_load.h"
 
+#include <algorithm>
 #include <chrono>
 #include <tuple>
 #include <utility>
@@ -39,6 +40,16 @@ mixed::Surroundings surroundings_of(const Scenario& scenario, WallTime wall_star
   if (scenario.lasting.empty() && scenario.expect.durable)
     out.calm_from = Instant(scenario.faults.empty() ? 0s : scenario.faults_until + kMixedCalmAfter);
   return out;
+}
+
+// A conversion lowers a file's row before its blocks, raises it after them, and leaves shared
+// blocks stronger. So a stat may claim fewer losses than the blocks survive, but never more.
+void allow_modest_stats(mixed::Journal& journal) {
+  for (mixed::Step& step : journal.steps) {
+    if (!step.losses || !step.after) continue;
+    if (const mixed::Item* item = step.after->current(step.path))
+      step.losses = std::max(*step.losses, item->losses);
+  }
 }
 
 Task<> pause_for_about(Env& env, Duration mean) {
@@ -160,7 +171,8 @@ Task<> MixedLoad::audit(Env& env) {
 }
 
 void MixedLoad::judge(const RunEvidence&) {
-  for (const mixed::Workspace& workspace : workspaces_.all) {
+  for (mixed::Workspace& workspace : workspaces_.all) {
+    if (run_.scenario.convert_every > 0s) allow_modest_stats(workspace.journal);
     if (run_.scenario.expect.durable)
       check_contents(workspace.journal, workspaces_.tally, run_.violations);
     check_effects(workspace.journal, workspaces_.surroundings, workspaces_.tally, run_.violations);
