@@ -404,7 +404,7 @@ Task<Result<Changed>> Client::concatenate(std::string path, std::vector<std::str
   for (int attempt = 1;; ++attempt) {
     auto joined = co_await parts_->change_whole(*session_, operation, files);
     if (joined || attempt == kJoinAttemptsMax) co_return joined;
-    CO_TRY_VOID(co_await prepare_small_join(*this, path, sources, joined.error()));
+    CO_TRY_VOID(co_await prepare_small_join(*this, path, sources, at, joined.error()));
   }
 }
 

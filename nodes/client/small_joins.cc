@@ -36,30 +36,33 @@ Task<Result<void>> put_like_target(Client& client, std::string path, metadata::A
 
 }  // namespace
 
-bool refuses_mixed_join(const Error& refusal) {
-  return refusal.is(Code::kPrecondition) &&
-         refusal.message.starts_with("a small file and a large one");
-}
-
 Task<Result<void>> prepare_small_join(Client& client, std::string path,
-                                      std::vector<std::string> sources, Error refusal) {
-  const bool mixed = refuses_mixed_join(refusal);
-  if (!mixed && !refusal.is(Reason::kWeakerBlocks)) co_return fail(refusal);
+                                      std::vector<std::string> sources, std::optional<uint64_t> at,
+                                      Error refusal) {
+  const bool weaker = refusal.is(Reason::kWeakerBlocks);
+  if (!weaker && !refusal.is(Code::kPrecondition)) co_return fail(refusal);
   CO_TRY(inline_bytes, co_await client.put_parts().session.inline_bytes());
   CO_TRY(target, co_await client.attributes(path));
+  if (at && *at != target.length) co_return fail(refusal);
   // While memory is short the session's limit is 0, but a put into blocks still works.
   const uint32_t most =
-      std::max(inline_bytes, mixed && !target.is_inline() ? limits::kInlineBytesDefault : 0);
+      std::max(inline_bytes, !weaker && !target.is_inline() ? limits::kInlineBytesDefault : 0);
   uint64_t length = target.length;
+  bool has_inline = length > 0 && target.is_inline();
+  bool has_blocks = length > 0 && !target.is_inline();
   std::vector<std::pair<std::string, metadata::Attributes>> unlike;
   for (const std::string& name : sources) {
     CO_TRY(source, co_await client.attributes(name));
     length += source.length;
     if (length > most) co_return fail(refusal);
     if (source.appending) co_return Result<void>();  // the next attempt seals its block
-    if (source.length > 0 && (!source.is_inline() || !target.is_inline()))
-      unlike.emplace_back(name, source);
+    if (source.length == 0) continue;
+    (source.is_inline() ? has_inline : has_blocks) = true;
+    if (!source.is_inline() || !target.is_inline()) unlike.emplace_back(name, source);
   }
+  // The rewriter may have moved the last inline file since the refusal.
+  if (!weaker && !(has_inline && has_blocks))
+    co_return has_blocks ? Result<void>() : Result<void>(fail(refusal));
   for (const auto& [name, source] : unlike) {
     const auto put = co_await put_like_target(client, name, source, target);
     if (!put && !put.error().is(Code::kPrecondition)) co_return put;

@@ -2,6 +2,8 @@
 // Concatenation of small files, of which the rewriter may have moved some to chunk servers. The
 // sources are put again in the form of the target. Each put keeps the bytes, so a cut loses none.
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,12 +11,10 @@
 
 namespace dogfs::nodes {
 
-// Whether a concatenation was refused for mixing inline bytes with blocks.
-bool refuses_mixed_join(const Error& refusal);
-
 // Succeeds if the concatenation is worth another attempt. Gives `refusal` back if it has another
 // cause, or if the files are not small.
 Task<Result<void>> prepare_small_join(Client& client, std::string path,
-                                      std::vector<std::string> sources, Error refusal);
+                                      std::vector<std::string> sources, std::optional<uint64_t> at,
+                                      Error refusal);
 
 }  // namespace dogfs::nodes

@@ -16,7 +16,6 @@
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/conversions.h"
 #include "nodes/client/put/put_parts.h"
-#include "nodes/client/small_joins.h"
 #include "nodes/transport/session.h"
 #include "sim/check/content.h"
 #include "sim/run/cluster/desk.h"
@@ -149,7 +148,7 @@ class ConversionLoad final : public WorkloadRun {
     if (joined) {
       ++figures_["aged_files_joined"];
       co_await remember(client, target.first, bytes);
-    } else if (nodes::refuses_mixed_join(joined.error()) &&
+    } else if (joined.error().message.starts_with("a small file and a large one") &&
                (co_await client.put_parts().session.inline_bytes()).value_or(0) >= bytes.size()) {
       run_.violations.add(Oracle::kLinearizability, "the small files {} and {} no longer join",
                           target.first, source.first);
