@@ -131,6 +131,7 @@ def main() -> None:
     parser.add_argument("program", type=pathlib.Path)
     parser.add_argument("--all", action="store_true")
     parser.add_argument("--rate", type=int, metavar="MIB")
+    parser.add_argument("-v", action="store_true", help="ignored; ctest gives it to every script")
     options = parser.parse_args()
     for name in OF_EACH_RELEASE[:None if options.all else 1]:
         with contextlib.ExitStack() as stack:

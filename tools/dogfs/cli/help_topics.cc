@@ -186,6 +186,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs admin policy", "dogfs admin policy /archive --policy rs-6-3"},
     {"dogfs admin clock", "dogfs admin clock"},
     {"dogfs admin inline", "dogfs admin inline 1KiB"},
+    {"dogfs admin conversions", "dogfs admin conversions --wait", "data/conversion.md"},
     {"dogfs admin stand-ins", "dogfs admin stand-ins off", "data/stand-ins.md"},
     {"dogfs admin placement", "dogfs admin placement --strategy weighted-spread", "repair.md"}}},
   {"Encrypt files", "encryption.md", {
