@@ -21,6 +21,10 @@ void redraw_as_mixed(uint64_t seed, Scenario& scenario) {
   scenario.mixed = {.clients = 2,
                     .think = draw_duration(random, 200ms, 400ms),
                     .until = scenario.workload.front().until};
+  // S3 must refuse a client whose clock is wrong, so that clock returns before service is demanded.
+  for (Fault& fault : scenario.faults)
+    if (fault.kind == FaultKind::kWallClock && fault.victim == "client:any" && !fault.duration)
+      fault.duration = 8s;
   for (const FaultKind kind : {FaultKind::kKill, FaultKind::kPause, FaultKind::kPartition})
     for (const char* victim : {"mount:any", "mount:any", "gateway:any"})
       if (random.chance(1, 2))
