@@ -15,7 +15,8 @@ class FewDescriptors {
     const int lowest_free = dup(0);
     close(lowest_free);
     rlimit few = before_;
-    few.rlim_cur = static_cast<rlim_t>(lowest_free + left);
+    // Another thread may still close a descriptor below the lowest free number.
+    few.rlim_cur = static_cast<rlim_t>(left == 0 ? STDERR_FILENO + 1 : lowest_free + left);
     setrlimit(RLIMIT_NOFILE, &few);
   }
   ~FewDescriptors() { setrlimit(RLIMIT_NOFILE, &before_); }
