@@ -265,6 +265,8 @@ class Vocabulary:
                 commands += (word,)
             elif word.startswith("-"):
                 self.check_option(word, self.options(*commands), f"dogfs {' '.join(commands)}")
+            elif commands == ("backup",) and word.startswith("/"):  # a path, not a subcommand
+                continue
             elif below and number == len(commands) and commands not in {("trash",), ("chunk",)}:
                 raise AssertionError(f"there is no command `dogfs {' '.join([*commands, word])}`")
 
