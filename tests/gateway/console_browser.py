@@ -50,6 +50,8 @@ class ConsoleCase(unittest.TestCase):
         self.log_in(self.gateway.key)
 
     def log_in(self, key: dict[str, str]) -> None:
+        # Until a logout has ended, the label may also match the table "Access keys".
+        expect(self.page.get_by_role("button", name="Log in", exact=True)).to_be_visible()
         self.page.get_by_label("Access key").fill(key["access_key"])
         self.page.get_by_label("Secret key").fill(key["secret_key"])
         self.press("Log in")

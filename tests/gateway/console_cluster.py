@@ -72,6 +72,8 @@ class Cluster(ConsoleCase):
         page = self.page
         blocks = self.gateway.ask("GET", "/shards?path=/films/0.bin").json["blocks"]
         dead = sorted(shard["server"] for shard in blocks[0]["shards"])[:3]
+        self.gateway.run("admin", "stand-ins", "off")  # four servers would still take replicas
+        self.addCleanup(self.gateway.run, "admin", "stand-ins", "on")
         self.visit("cluster")
         with self.without(*dead):
             expect(self.safety).to_contain_text("Uploads fail.")
