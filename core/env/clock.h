@@ -12,6 +12,9 @@ class Clock {
   virtual ~Clock() = default;
   virtual Instant now() const = 0;
   virtual WallTime wall_now() const = 0;
+  // Time that has truly passed for all machines, and that now() leaves out. Only a simulated world
+  // that waits for a real program skips any.
+  virtual Duration skipped() const { return {}; }
   // Fires `op` (success, count 0) at `when`, or soon if that has passed, unless it ended before.
   virtual void complete_at(Instant when, OperationRef op) = 0;
 };

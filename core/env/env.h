@@ -76,6 +76,7 @@ class Env {
 
   Instant now() const { return parts_.clock.now(); }
   WallTime wall_now() const { return parts_.clock.wall_now(); }
+  Duration skipped_time() const { return parts_.clock.skipped(); }
   Task<> sleep(Duration duration);
   Task<> sleep_until(Instant when);
   bool buggify(std::string_view point) {

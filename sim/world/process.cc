@@ -18,6 +18,7 @@ class Process::LocalClock final : public Clock {
   Instant now() const override {
     return Instant(offset_ + scale(world_now(), kMillion + drift_ppm_, kMillion));
   }
+  Duration skipped() const override { return process_.host_.world().date_skipped(); }
   WallTime wall_now() const override {
     const Duration since_start = world_now() + process_.host_.read_wall_offset();
     return WallTime{process_.host_.world().wall_start().nanoseconds + since_start.count()};

@@ -64,6 +64,12 @@ class World final : public Scheduler {
   // What the wall clocks show when the run begins. A later change moves all of them.
   WallTime wall_start() const { return wall_start_; }
   void set_wall_start(WallTime start) { wall_start_ = start; }
+  // The same during a run. Nodes take the difference for time that has passed (Clock::skipped).
+  void skip_wall_start(WallTime start) {
+    date_skipped_ += Duration(start.nanoseconds - wall_start_.nanoseconds);
+    wall_start_ = start;
+  }
+  Duration date_skipped() const { return date_skipped_; }
   void after(Duration delay, std::move_only_function<void()> action) override;
 
   // Calls `look` between two events, when all events up to `when` have run. It is no event itself,
@@ -128,6 +134,7 @@ class World final : public Scheduler {
   void take_look();
 
   Instant now_{};
+  Duration date_skipped_{};
   WallTime wall_start_{1'700'000'000'000'000'000};
   uint64_t next_sequence_ = 0;
   uint64_t events_ = 0;

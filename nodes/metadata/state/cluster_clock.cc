@@ -27,6 +27,8 @@ constexpr Duration kClockStep = 1s;
 constexpr Duration kClockWarningFrom = 60s;
 static_assert(kClockStep + kClockAnswerLimit / 2 < kClockTolerance, "right clocks agree");
 
+Duration time_passed(const Env& env) { return env.now().time_since_epoch() + env.skipped_time(); }
+
 std::string clock_file_text(WallTime time) {
   const std::string bytes = encode_time(time);
   return Encoder().raw(bytes).u32(crc32c(as_bytes(bytes))).bytes();
@@ -44,13 +46,13 @@ bool ClusterClock::in_force() const {
 }
 
 Duration ClusterClock::own_offset() const {
-  return Duration(env_.wall_now().nanoseconds) - env_.now().time_since_epoch();
+  return Duration(env_.wall_now().nanoseconds) - time_passed(env_);
 }
 
 // The machine's own clock is more precise than a vote, as long as the two agree.
 WallTime ClusterClock::time_at(Duration offset) const {
   const WallTime own = env_.wall_now();
-  const Duration voted = env_.now().time_since_epoch() + offset;
+  const Duration voted = time_passed(env_) + offset;
   const bool agree = std::chrono::abs(voted - Duration(own.nanoseconds)) <= kClockTolerance;
   return agree ? own : WallTime{voted.count()};
 }
@@ -183,7 +185,7 @@ Task<> ClusterClock::ask(Witness witness, Poll& poll) {
   if (reply && took <= kClockAnswerLimit)
     if (const auto time = decode_time(reply->message.text()))
       poll.answers.emplace(std::move(witness.voter),
-                           Duration(time->nanoseconds) - (sent + took / 2).time_since_epoch());
+                           Duration(time->nanoseconds) - (time_passed(env_) - (took - took / 2)));
   --poll.open;
   answered_.notify();
 }
@@ -194,7 +196,7 @@ Task<> ClusterClock::load_count() {
   if (!text) co_return;
   const auto time = decode_time(text->substr(0, sizeof(WallTime)));
   if (time && clock_file_text(*time) == *text)
-    vote_.count_from(Duration(time->nanoseconds) - env_.now().time_since_epoch());
+    vote_.count_from(Duration(time->nanoseconds) - time_passed(env_));
 }
 
 Task<> ClusterClock::keep_saving_count() {
@@ -202,7 +204,7 @@ Task<> ClusterClock::keep_saving_count() {
     co_await count_changed_.wait_for(kSaveClockEvery);
     count_changed_.reset();
     if (!vote_.counted()) continue;
-    const WallTime time{(env_.now().time_since_epoch() + *vote_.counted()).count()};
+    const WallTime time{(time_passed(env_) + *vote_.counted()).count()};
     const auto saved = co_await replace_small_file(env_, kClockFile, clock_file_text(time));
     if (!saved) env_.log().info("the cluster's time is saved later: {}", saved.error());
   }

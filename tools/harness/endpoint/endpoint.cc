@@ -164,7 +164,7 @@ void Endpoint::set_clocks(const Exchange& exchange) {
   World& world = stage_->world;
   const int64_t elapsed = world.now().time_since_epoch().count();
   if (options_.follows_machine_date)
-    world.set_wall_start(
+    world.skip_wall_start(
         {std::max(world.wall_start().nanoseconds, machine_time().nanoseconds - elapsed)});
   stage_->program_clock.observe(exchange, {world.wall_start().nanoseconds + elapsed});
 }
