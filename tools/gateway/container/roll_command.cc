@@ -140,7 +140,8 @@ class Roller {
       if (next == sets[kind].pods.end()) continue;
       if (kind == kGatewayPods) co_return co_await evict(*next, "all servers are up to date");
       const auto allowed =
-          co_await (kind == kMetadataPods ? ask_of_metadata(next->name) : ask_of_chunk(next->name));
+          co_await (kind == kMetadataPods ? ask_of_metadata(next->name)
+                                          : ask_of_chunk(next->name, sets[kind].pods.size()));
       // The cluster does not know a server that has never joined.
       if (!allowed && (next->ready || !allowed.error().is(Code::kNotFound)))
         co_return fail(Code::kUnavailable, "it is not ok to stop {}: {}", next->name,
@@ -158,11 +159,19 @@ class Roller {
     co_return nodes::check_metadata_stop(group, {member->node});
   }
 
-  Task<Result<void>> ask_of_chunk(std::string name) {
+  Task<Result<void>> ask_of_chunk(std::string name, size_t pods) {
     CO_TRY(outlook, co_await nodes::examine_stop(context_.env, context_.client, admin_, {name}));
-    if (outlook.view.may_stop()) co_return Result<void>();
-    co_return fail(Code::kPrecondition,
-                   "files might not be read or stored; see: dogfs admin ok-to-stop {}", name);
+    if (!outlook.view.may_stop())
+      co_return fail(Code::kPrecondition,
+                     "files might not be read or stored; see: dogfs admin ok-to-stop {}", name);
+    // Stand-ins keep a cluster writable when its older blocks have no shard to spare. An unattended
+    // upgrade takes that risk only in a cluster that is too small to avoid it.
+    CO_TRY(status, co_await context_.client.cluster_status());
+    const size_t left = outlook.view.targets.size();
+    if (left < status.settings.policy.min_shards() && left + 1 < pods)
+      co_return fail(Code::kPrecondition,
+                     "another chunk server is out of service already; see: dogfs status");
+    co_return Result<void>();
   }
 
   // An eviction, unlike a deletion, shares the disruption budget with the drains of nodes.
