@@ -85,7 +85,7 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
   bool closed = false;
 
   OperationRef reader;
-  asio::mutable_buffer into;
+  asio::mutable_buffer into;  // empty: the reader only waits for bytes
   bool peeks = false;
   bool watches_bytes = false;
   bool empty = false;     // a read would be in vain, until the reactor says otherwise
@@ -100,6 +100,7 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
 
 void TcpSocket::State::serve_reader() {
   if (!operations.pending(reader) || empty) return;  // the memory may be gone
+  if (into.size() == 0) return operations.complete(reader, {});
   const Received got = receive(socket.native_handle(), into, peeks ? MSG_PEEK : 0);
   if (must_wait(got.error)) return await_bytes();
   if (peeks) return operations.complete(reader, {}, got.count);
@@ -178,6 +179,30 @@ void TcpSocket::peek(char& into, OperationRef op) {
   state.reader = op;
   state.into = asio::buffer(&into, 1);
   state.peeks = true;
+  state.serve_reader();
+}
+
+size_t TcpSocket::read_at_once(asio::mutable_buffer into, error_code& error) {
+  State& state = *state_;
+  CHECK(!state.operations.pending(state.reader), "two reads at a time");
+  if (state.closed) error = asio::error::operation_aborted;
+  if (state.closed || state.empty) return 0;
+  const Received got = receive(state.socket.native_handle(), into, 0);
+  if (must_wait(got.error) || (got.emptied && !state.troubled))
+    state.await_bytes();
+  else
+    error = got.error;
+  return got.count;
+}
+
+bool TcpSocket::may_have_bytes() const { return state_->closed || !state_->empty; }
+
+void TcpSocket::wait_for_bytes(OperationRef op) {
+  State& state = *state_;
+  CHECK(!state.operations.pending(state.reader), "two reads at a time");
+  if (state.closed) return state.operations.complete(op, asio::error::operation_aborted);
+  state.reader = op;
+  state.into = {};
   state.serve_reader();
 }
 
