@@ -17,8 +17,9 @@ using metadata::Reply;
 
 namespace {
 
-template <class T>
-T first_of_kind(const Examples<T>& examples, size_t kind) {
+template <auto kMakeExamples>
+auto first_of_kind(size_t kind) {
+  static const auto examples = kMakeExamples();
   for (const auto& [name, example] : examples)
     if (example.index() == kind) return example;
   UNREACHABLE("there is no example of kind {}", kind);
@@ -147,7 +148,7 @@ std::vector<metadata::StrayShard> strays(Random& random) {
 }
 
 Operation repair_operation(size_t kind, Random& random) {
-  if (kind >= 50) return first_of_kind(operation_examples(), kind);
+  if (kind >= 50) return first_of_kind<operation_examples>(kind);
   if (kind == 49)
     return metadata::RecordRollback{Incarnation(static_cast<uint16_t>(small(random)))};
   if (kind == 48)
@@ -436,7 +437,7 @@ metadata::AppendLog append_log(Random& random) {
 }
 
 Reply append_reply(size_t kind, Random& random) {
-  if (kind >= 12) return first_of_kind(reply_examples(), kind);
+  if (kind >= 12) return first_of_kind<reply_examples>(kind);
   switch (kind) {
     case 6:
       return metadata::AppendOpened{.file = file(random),
@@ -549,7 +550,7 @@ metadata::BlockReferrers referrers(Random& random) {
 }
 
 Answer answer(size_t kind, Random& random) {
-  if (kind >= 8) return first_of_kind(answer_examples(), kind);
+  if (kind >= 8) return first_of_kind<answer_examples>(kind);
   switch (kind) {
     case 0: return attributes(random);
     case 1:
@@ -609,7 +610,7 @@ Answer answer(size_t kind, Random& random) {
 }
 
 Query query(size_t kind, Random& random) {
-  if (kind >= 8) return first_of_kind(query_examples(), kind);
+  if (kind >= 8) return first_of_kind<query_examples>(kind);
   switch (kind) {
     case 0: return metadata::StatQuery{.path = text(random)};
     case 1:

@@ -241,13 +241,14 @@ TEST_CASE("the search agrees with trying every order") {
     std::vector<size_t> order(kCalls);
     for (size_t i = 0; i < kCalls; ++i) order[i] = i;
     do {
-      for (uint32_t chosen = 0; chosen < (1u << kCalls) && !found; ++chosen) {
-        if ((chosen & certain) != certain) continue;
+      for (uint32_t chosen = certain; chosen < (1u << kCalls) && !found;
+           chosen = (chosen + 1) | certain) {
         bool fits = true;
         int state = 0;
         Instant latest{};
         for (const size_t i : order) {
-          if ((chosen >> i & 1) == 0 || !fits) continue;
+          if (!fits) break;
+          if ((chosen >> i & 1) == 0) continue;
           latest = std::max(latest, calls[i].began);
           const auto effect = model.apply(state, i);
           fits = effect && calls[i].ended >= latest;
