@@ -1,6 +1,9 @@
 """Runs the programs of the linters, so that every failure names the program, how it ended and what
 it printed."""
 
+import ctypes.util
+import functools
+import os
 import pathlib
 import signal
 import subprocess
@@ -20,13 +23,22 @@ def _ending(code: int) -> str:
     return f"was ended by signal {-code} ({signal.strsignal(-code)}{hint})"
 
 
+@functools.cache
+def _faster_malloc() -> dict[str, str]:
+    """Variables that give clang the allocator that the build gives it."""
+    library = ctypes.util.find_library("mimalloc")
+    return {"LD_PRELOAD": library, "MIMALLOC_LARGE_OS_PAGES": "1"} if library else {}
+
+
 def output_of(command: Iterable[object], subject: str = "", given: str = "") -> str:
     """What the command prints. Raises CommandFailed. `subject` says what it worked on."""
     words = [str(word) for word in command]
     name = pathlib.Path(words[0]).name + (f" on {subject}" if subject else "")
+    variables = (_faster_malloc() if name.startswith("clang") else {}) | dict(os.environ)
     try:
         done = subprocess.run(words, cwd=ROOT, input=given, stdout=subprocess.PIPE, text=True,
-                              stderr=subprocess.STDOUT, errors="replace", check=False)
+                              stderr=subprocess.STDOUT, errors="replace", check=False,
+                              env=variables)
     except OSError as error:
         raise CommandFailed(f"{name} did not start: {error}") from error
     if done.returncode != 0:
