@@ -15,6 +15,7 @@
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/posix/stretches.h"
+#include "core/namespace/rules/rewriting/recall.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/resolve.h"
@@ -142,6 +143,15 @@ uint64_t name_of_contents(const Tables& tables, InodeId file, const FileRow& row
 
 }  // namespace
 
+std::vector<LocatedBlock> locate_recalled(const Tables& tables,
+                                          std::span<const RecalledRange> ranges) {
+  std::vector<LocatedBlock> out;
+  for (const RecalledRange& range : ranges)
+    if (const auto block = tables.block(range.block); block && !block->is_garbage())
+      out.push_back(located(tables, {0, range.length, range.block, range.offset}));
+  return out;
+}
+
 Result<FileLocation> StateMachine::locate(std::string_view path, Range range,
                                           const Asker* asker) const {
   TRY(target, resolve(*tables_, path, asker));
@@ -192,7 +202,7 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
   const bool plain_range = out.plain_length && range.reading == Reading::kPlain;
   if (plain_range) {
     const PackedRange stored = stored_range(*row, {range.offset, range.length});
-    range = {.offset = stored.offset, .length = stored.length};
+    range = {.offset = stored.offset, .length = stored.length, .contents = range.contents};
   }
   const uint64_t room = UINT64_MAX - range.offset;
   const uint64_t end = range.offset + std::min(range.length, room);
@@ -206,7 +216,9 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
     out.blocks.push_back(located(*tables_, *extent));
   }
   if (plain_range) add_segments(*row, out);
-  if (!row->is_inline()) out.contents = name_of_contents(*tables_, file.file, *row, end);
+  // A concatenation may have made the file inline since its reader began.
+  if (!row->is_inline() || range.contents != 0)
+    out.contents = name_of_contents(*tables_, file.file, *row, end);
   return out;
 }
 

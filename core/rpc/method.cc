@@ -38,7 +38,7 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kShardWrite,         "shard_write",          kChunk,    kBlockUsers},
     {Method::kShardFinish,        "shard_finish",         kChunk,    kBlockUsers},
     {Method::kShardAbort,         "shard_abort",          kChunk,    kBlockUsers},
-    {Method::kShardRead,          "shard_read",           kChunk,    kBlockUsers},
+    {Method::kShardRead,          "shard_read",           kChunk,    kBlockUsers | kMetadata},
     {Method::kShardStat,          "shard_stat",           kChunk,    kBlockUsers},
     {Method::kShardDelete,        "shard_delete",         kChunk,    {}},
     {Method::kBlockRebuild,       "block_rebuild",        kChunk,    kStranger},

@@ -23,7 +23,6 @@
 #include "nodes/client/read/append_tail.h"
 #include "nodes/client/read/file_reader.h"
 #include "nodes/client/read/paced_reader.h"
-#include "nodes/client/small_joins.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/client/tree_steps.h"
 #include "nodes/transport/clock/clock_calls.h"
@@ -38,7 +37,6 @@ namespace {
 constexpr Duration kStatusLimit = 2s;
 constexpr Duration kClosePause = 50ms;  // doubled each time
 constexpr int kOpenAttemptsMax = 8;
-constexpr int kJoinAttemptsMax = 4;
 constexpr size_t kAppendedPathsMax = 4096;
 
 metadata::LocateQuery where_is(std::string path, std::optional<metadata::FileHandle> file,
@@ -400,12 +398,8 @@ Task<Result<Changed>> Client::concatenate(std::string path, std::vector<std::str
                                           std::optional<uint64_t> at) {
   std::vector<std::string> files = sources;
   files.push_back(path);
-  const metadata::Concatenate operation{path, sources, at};
-  for (int attempt = 1;; ++attempt) {
-    auto joined = co_await parts_->change_whole(*session_, operation, files);
-    if (joined || attempt == kJoinAttemptsMax) co_return joined;
-    CO_TRY_VOID(co_await prepare_small_join(*this, path, sources, at, joined.error()));
-  }
+  return parts_->change_whole(
+      *session_, metadata::Concatenate{std::move(path), std::move(sources), at}, std::move(files));
 }
 
 Task<Result<Changed>> Client::set_layout(std::string path, metadata::Layout layout, bool inherit) {

@@ -62,7 +62,8 @@ GroupReplica::GroupReplica(const Shared& shared, MetadataGroup& hosted, Metadata
       held_blocks(shared.env, group, snapshot_calls),
       snapshot_server({shared.env, group, coordinator, exports, snapshot_reader, held_blocks}),
       requests({shared.env, group, shared.directory, coordinator, reader, snapshot_reader,
-                snapshot_taker, expiry, rollback, shared.keys, state.users(), shared.root.state()}),
+                snapshot_taker, expiry, rollback, shared.keys, state.users(), shared.root.state(),
+                shared.rpc}),
       shared_(shared),
       counted_at_(shared.env.now()) {
   snapshot_reader.set_answerer(std::bind_front(&RequestService::answer_at_snapshot, &requests));

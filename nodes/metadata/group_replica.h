@@ -55,6 +55,7 @@ class GroupReplica {
     GroupDirectory& directory;
     KeyKeeper& keys;
     LeaderPace& pace;
+    rpc::Client& rpc;
   };
   GroupReplica(const Shared& shared, MetadataGroup& group, MetadataState& state);
 

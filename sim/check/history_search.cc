@@ -186,6 +186,11 @@ class TreeSpecification {
   }
 
  private:
+  TreeModel::Moved moved_for(const Operation& join) const {
+    if (!options_.inline_files_move) return TreeModel::Moved::kNone;
+    return TreeModel::moved_by_answer(join.outcome == Outcome::kRefused ? std::optional(join.code)
+                                                                        : std::nullopt);
+  }
   Result<> change(TreeModel& tree, const Operation& asked) const {
     if (options_.cluster_version) tree.set_cluster_version(options_.cluster_version(asked));
     switch (asked.act) {
@@ -197,7 +202,7 @@ class TreeSpecification {
       case Act::kSetQuota: return tree.set_quota(asked.path, asked.quota);
       case Act::kSetAttributes: return tree.set_attributes(asked.path, asked.change);
       case Act::kConcatenate:
-        return tree.concatenate(asked.path, asked.sources, options_.inline_bytes);
+        return tree.concatenate(asked.path, asked.sources, options_.inline_bytes, moved_for(asked));
       default: break;
     }
     std::optional<TreeModel::Version> version;  // whose file it is nobody knows without a log

@@ -35,6 +35,7 @@ struct SearchOptions {
   uint64_t steps_max = kSearchStepsMax;
   std::function<bool(const Operation&)> lies_inline = {};
   std::function<uint32_t(const Operation&)> cluster_version = {};  // by default the newest
+  bool inline_files_move = false;  // the rewriter may put them into blocks at any time
 };
 SearchCounts search_history(const History& history, const std::vector<LogIndex>& hints,
                             const SearchOptions& options, Violations& violations);

@@ -171,8 +171,10 @@ class Checker {
   placement::Policy policy_;                  // of the cluster
   uint32_t inline_bytes_ = 0;                 // likewise, the largest so far
   std::optional<uint32_t> inline_bytes_set_;  // by an operator, last
-  std::set<NodeId> servers_;                  // chunk servers that are or were of the cluster
-  std::set<size_t> consumed_;                 // unknown operations that were found in the log
+  bool inline_files_moved_ = false;
+  TreeModel::Moved moved_ = TreeModel::Moved::kNone;  // by the answer to the present command
+  std::set<NodeId> servers_;   // chunk servers that are or were of the cluster
+  std::set<size_t> consumed_;  // unknown operations that were found in the log
 };
 
 void Checker::index_commands() {
@@ -388,6 +390,9 @@ void Checker::change_tree(const CommittedCommand& committed, const std::vector<s
                     committed.position);
   if (asked.size() == 1) consumed_.insert(asked.front());
   for (const size_t i : asked) compare_answer(operations_[i], committed.response);
+  if (inline_files_moved_)
+    moved_ = TreeModel::moved_by_answer(
+        committed.response ? std::nullopt : std::optional(committed.response.error().code));
   const auto* publication = std::get_if<Publish>(&operation);
   if (publication == nullptr) {
     compare(committed, apply(operation, asked));
@@ -415,6 +420,9 @@ void Checker::follow_cluster(const CommittedCommand& committed) {
     policy_ = create->policy;
     inline_bytes_ = create->inline_bytes;
   }
+  if (const auto* move = std::get_if<metadata::MoveBytes>(&operation))
+    inline_files_moved_ |=
+        std::ranges::count(move->ranges, BlockId(), &metadata::MovedRange::from) > 0;
   const auto* resize = std::get_if<metadata::SetInlineBytes>(&operation);
   if (resize != nullptr && first_.at({committed.command.client, committed.command.request}) ==
                                at_position_.at(committed.position)) {
@@ -514,7 +522,7 @@ Result<> Checker::apply_to_files(const metadata::Operation& command) {
     return {};
   }
   const auto& joined = std::get<Concatenate>(command);
-  TRY_VOID(tree_.concatenate(joined.path, joined.sources, inline_bytes_));
+  TRY_VOID(tree_.concatenate(joined.path, joined.sources, inline_bytes_, moved_));
   note_made(joined.path);
   return {};
 }

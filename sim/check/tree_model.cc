@@ -297,8 +297,13 @@ TreeModel::Candidates joined(const TreeModel::Candidates& first,
 
 }  // namespace
 
+TreeModel::Moved TreeModel::moved_by_answer(std::optional<Code> refusal) {
+  if (refusal == Code::kTooLarge) return Moved::kNone;
+  return refusal == Code::kPrecondition ? Moved::kSome : Moved::kAll;
+}
+
 Result<> TreeModel::concatenate(std::string_view path, const std::vector<std::string>& sources,
-                                uint64_t inline_bytes) {
+                                uint64_t inline_bytes, Moved moved) {
   TRY(target, std::as_const(*this).get(path));
   if (sources.empty()) return fail(Code::kInvalid, "nothing to join");
   std::vector<const Entry*> parts{target};
@@ -319,6 +324,12 @@ Result<> TreeModel::concatenate(std::string_view path, const std::vector<std::st
     whole.length += part->length;
     small = small || (part->length > 0 && !part->in_blocks);
     large = large || part->in_blocks;
+  }
+  if (small && whole.length <= inline_bytes && cluster_version_ >= metadata::kAgingVersion) {
+    large = false;
+  } else if (small && moved != Moved::kNone) {
+    large = true;
+    small = moved == Moved::kSome;
   }
   if (small && large) return fail(Code::kPrecondition, "small and large ones do not join");
   whole.in_blocks = large;

@@ -60,9 +60,13 @@ class TreeModel {
   };
   Result<> publish(std::string_view path, const Published& file);
   Result<> truncate(std::string_view path, uint64_t length);
+  // How many inline parts of a concatenation the rewriter has moved into blocks. That matters only
+  // if the parts exceed inline_bytes together, and then only the answer tells it.
+  enum class Moved : uint8_t { kNone, kSome, kAll };
+  static Moved moved_by_answer(std::optional<Code> refusal);
   // Files up to inline_bytes live in their inode, and joined ones must, too.
   Result<> concatenate(std::string_view path, const std::vector<std::string>& sources,
-                       uint64_t inline_bytes);
+                       uint64_t inline_bytes, Moved moved = Moved::kNone);
 
   Result<> set_attributes(std::string_view path, const MarkChanges& change);
   Result<> set_quota(std::string_view path, const metadata::Quota& quota);

@@ -49,7 +49,10 @@ struct FieldVersion {
     if (op.keep) return kEighth;
     return op.modified ? kSixth : kThird;
   }
-  uint32_t operator()(const Concatenate& op) const { return op.at ? kThird : kSecond; }
+  uint32_t operator()(const Concatenate& op) const {
+    if (!op.recalled.empty()) return kAgingVersion;
+    return op.at ? kThird : kSecond;
+  }
   uint32_t operator()(const OrderDeletion& op) const { return op.former.empty() ? kFirst : kThird; }
   uint32_t operator()(const AckDeleted& op) const {
     const bool plain = std::ranges::all_of(op.shards, [](auto& s) { return !s.generation; });

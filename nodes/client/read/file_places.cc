@@ -191,7 +191,8 @@ Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query
 Task<Result<void>> FilePlaces::find_extent(uint64_t stored_offset) {
   if (in_pieces_) co_return fail(Code::kCorrupt, "a piece of the file has too few blocks");
   CO_TRY(location, co_await ask(stored_offset));
-  if ((contents_ != 0 && location.contents != contents_) || stored_offset >= location.length)
+  if ((contents_ != 0 && location.contents != contents_) || stored_offset >= location.length ||
+      stored_offset < location.content.size())
     co_return fail(changed_meanwhile("changed"));
   learn(std::move(location.blocks), stored_offset);
   if (known(stored_offset)) co_return Result<void>();
@@ -242,6 +243,16 @@ Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
                    "block {} cannot be read where it was last, and {}", failed->block,
                    location.error().message);
   std::vector<metadata::LocatedBlock>& blocks = location->blocks;
+  // A concatenation has made these bytes inline.
+  if (contents_ != 0 && location->contents == contents_ && offset < location->content.size()) {
+    head_ = Buffer::take(std::move(location->content));
+    for (auto& [begin, piece] : pieces_) {
+      FilePiece with_head = *piece;
+      with_head.head = head_;
+      piece = std::make_shared<const FilePiece>(std::move(with_head));
+    }
+    co_return true;
+  }
   if (blocks.empty()) co_return fail(changed_meanwhile("changed"));
   // Planted bug M196: an open file takes the blocks that the file has by now.
   if ((contents_ == 0 || location->contents != contents_) && !MUTANT("M196")) {

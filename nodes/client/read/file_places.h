@@ -90,7 +90,7 @@ class FilePlaces {
   const metadata::FileHandle file_;
   const metadata::Opening opening_;
   const uint64_t contents_;  // names the bytes of this version; 0: the leader does not say
-  const Buffer head_;
+  Buffer head_;
   const bool incomplete_;
   const bool in_pieces_;  // it was written in place
   const uint64_t length_;

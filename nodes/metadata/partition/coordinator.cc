@@ -310,7 +310,7 @@ Task<Result<std::optional<Committed>>> Coordinator::try_command(Plan& plan, Deci
   if (decided)
     for (const metadata::Outcome& outcome : decided->outcomes) asked.erase(outcome.group);
   running.asked = std::move(asked);
-  if (unfinished_in(committed)) co_return std::nullopt;
+  if (const auto why = unfinished_in(committed); why && why->unread.empty()) co_return std::nullopt;
   if (decided) co_await install(id);
   co_return committed;
 }

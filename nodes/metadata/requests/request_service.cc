@@ -57,6 +57,13 @@ struct RequestService::Execution {
   bool awaited_clock = false;
   std::optional<Instant> locked_since;
   std::optional<ProposalBacklog::Entry> proposed;
+  std::vector<metadata::RecalledRange> recalled;
+
+  // Authorising changes the command, so each attempt decodes it from the call again.
+  void decode_again() {
+    command = *proto::decode_command(call.message.text());
+    if (!recalled.empty()) std::get<metadata::Concatenate>(command.operation).recalled = recalled;
+  }
 };
 
 Task<> RequestService::run(Nursery& children) {
@@ -104,6 +111,10 @@ void RequestService::execute(rpc::Call call, rpc::Responder respond, metadata::C
   if (metadata::leader_operation(operation) && !metadata::open_operation(operation))
     return respond(fail(Code::kDenied, "only the leader itself proposes {}",
                         metadata::operation_name(operation)));
+  if (const auto* join = std::get_if<metadata::Concatenate>(&operation);
+      join != nullptr && !join->recalled.empty())
+    return respond(
+        fail(Code::kDenied, "only the leader itself proposes the bytes of joined files"));
   // Mutant M473: commands are proposed however many wait in the log.
   if (backlog_.is_full(parts_.env.now()) && parts_.group.leading() && !MUTANT("M473") &&
       rpc::urgency_of(call.method, call.peer) == rpc::Urgency::kRefusable)
@@ -144,16 +155,15 @@ void RequestService::execute(Pending pending) {
     if (children_ == nullptr) return pending->respond(fail(Code::kUnavailable, "the server stops"));
     return children_->spawn(take_snapshot(std::move(pending)));
   }
-  if (!command.clearance) return propose(std::move(pending), {});
+  if (!command.clearance && pending->recalled.empty()) return propose(std::move(pending), {});
   command.wall = parts_.group.time();
   auto entry = entry_for_user(command, pending->call.peer);
   if (!entry) return refuse(std::move(pending), std::move(entry).error());
   propose(std::move(pending), *std::move(entry));
 }
 
-// Authorising changes the command, so each attempt decodes it from the call again.
 void RequestService::execute_again(Pending pending) {
-  pending->command = *proto::decode_command(pending->call.message.text());
+  pending->decode_again();
   execute(std::move(pending));
 }
 
@@ -241,6 +251,8 @@ void RequestService::refer(Pending pending, const std::optional<metadata::Elsewh
 
 void RequestService::go_on_later(Pending pending, metadata::Unfinished why, LogIndex tried_at) {
   if (children_ == nullptr) return pending->respond(fail(Code::kUnavailable, "the server stops"));
+  if (!why.unread.empty())
+    return children_->spawn(recall(std::move(pending), std::move(why.unread)));
   children_->spawn(why.locked ? wait_for_locks(std::move(pending))
                               : execute_jointly(std::move(pending), tried_at));
 }
@@ -271,6 +283,18 @@ Task<> RequestService::take_snapshot(Pending pending) {
   finish(std::move(pending), std::move(committed));
 }
 
+Task<> RequestService::recall(Pending pending, std::vector<metadata::RecalledRange> ranges) {
+  if (++pending->authorisations >= kAuthorisationsMax)
+    co_return pending->respond(
+        fail(Code::kUnavailable, "the files kept changing while they were joined; try again"));
+  auto read = co_await recalls_.read(std::move(ranges));
+  if (!read) co_return pending->respond(redirect_or(std::move(read).error()));
+  pending->recalled = *std::move(read);
+  pending->current = pending->was_held = false;
+  pending->locked_since.reset();
+  execute_again(std::move(pending));
+}
+
 Task<> RequestService::wait_for_locks(Pending pending) {
   if (!pending->locked_since) pending->locked_since = parts_.env.now();
   if (parts_.env.now() - *pending->locked_since > kLockedPatience)
@@ -285,7 +309,7 @@ Task<> RequestService::wait_for_locks(Pending pending) {
 Task<> RequestService::execute_jointly(Pending pending, LogIndex tried_at) {
   const auto authorise_in = [&](const metadata::StateMachine& view) -> Result<metadata::Command> {
     rpc::Peer& peer = pending->call.peer;
-    pending->command = *proto::decode_command(pending->call.message.text());
+    pending->decode_again();
     TRY_VOID(gatekeeper_.identify(peer.principal));
     metadata::read_ahead(view.tables(), pending->command.operation);
     TRY_VOID(authorise(view, peer, pending->command));

@@ -11,6 +11,7 @@
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/raft_peers.h"
 #include "nodes/metadata/requests/proposal_backlog.h"
+#include "nodes/metadata/requests/recall_reader.h"
 #include "nodes/metadata/security/rights/gatekeeper.h"
 #include "nodes/metadata/state/metadata_group.h"
 
@@ -40,6 +41,7 @@ class RequestService {
     KeyKeeper& keys;
     rights::UserDirectory& users;
     const metadata::StateMachine& root;  // this server's replica of the root group
+    rpc::Client& rpc;
   };
   explicit RequestService(const Parts& parts)
       : parts_(parts), gatekeeper_(parts.env, parts.group.state(), parts.users, parts.root) {}
@@ -88,6 +90,7 @@ class RequestService {
   Task<> wait_for_clock(Pending pending);
   Task<> wait_for_locks(Pending pending);
   Task<> take_snapshot(Pending pending);
+  Task<> recall(Pending pending, std::vector<metadata::RecalledRange> ranges);
   Task<> execute_jointly(Pending pending, LogIndex tried_at);
   void finish(Pending pending, Result<Committed> committed);
 
@@ -115,6 +118,7 @@ class RequestService {
   const Parts parts_;
   rights::Gatekeeper gatekeeper_;
   ProposalBacklog backlog_;
+  RecallReader recalls_{parts_.env, parts_.rpc, parts_.group, parts_.reader};
   Nursery* children_ = nullptr;  // while run() does
   std::function<void(metadata::ClusterStatus&)> add_others_;
   std::function<Task<>()> survey_others_;

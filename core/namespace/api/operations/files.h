@@ -21,6 +21,7 @@
 #include "core/namespace/api/operations/blocks.h"
 #include "core/namespace/api/operations/objects.h"
 #include "core/namespace/api/posix/inode_status.h"
+#include "core/namespace/api/recalled_range.h"
 #include "core/placement/policy.h"
 
 namespace dogfs::metadata {
@@ -365,15 +366,17 @@ struct Truncate {
 };
 
 // Appends the bytes of the sources, in order, to an existing file, and removes the sources. Inline
-// bytes and blocks cannot be joined.
+// bytes and blocks are joined only if all together fit the inline size.
 struct Concatenate {
   std::string path;
-  std::vector<std::string> sources;  // 1 to limits::kJoinedFilesMax, none twice
-  std::optional<uint64_t> at = {};   // kPrecondition unless the file is that long
+  std::vector<std::string> sources;          // 1 to limits::kJoinedFilesMax, none twice
+  std::optional<uint64_t> at = {};           // kPrecondition unless the file is that long
+  std::vector<RecalledRange> recalled = {};  // only the leader writes it
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "sources", sources, limits::kJoinedFilesMax, limits::kPathBytesMax);
     fields(3, "at", at);
+    fields(4, "recalled", recalled, kRecalledRangesMax);
   }
   bool operator==(const Concatenate&) const = default;
 };

@@ -8,6 +8,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/limits.h"
+#include "core/namespace/api/recalled_range.h"
 
 namespace dogfs::metadata {
 
@@ -62,7 +63,11 @@ struct Referral {
 // transaction, so no client sees this answer.
 struct Unfinished {
   bool locked = false;  // true: a needed row is locked; false: the command needs a transaction
-  void describe(auto& fields) { fields(1, "locked", locked); }
+  std::vector<RecalledRange> unread = {};  // if any, the command needs these bytes instead
+  void describe(auto& fields) {
+    fields(1, "locked", locked);
+    fields(2, "unread", unread, kRecalledRangesMax);
+  }
   bool operator==(const Unfinished&) const = default;
 };
 

@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/block_copy.h"
@@ -18,6 +19,7 @@
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/piece_tree.h"
 #include "core/namespace/rules/rewriting/moves.h"
+#include "core/namespace/rules/rewriting/recall.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/permissions.h"
@@ -135,6 +137,12 @@ Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext
   return out;
 }
 
+// A file that was moved out of the metadata before an append would otherwise have an inline head.
+bool may_have_moved_head(const Tables& tables, const FileRow& row) {
+  return tables.settings().settings.cluster_version >= kAgingVersion && row.appends > 0 &&
+         row.length() > tables.settings().inline_bytes_accepted();
+}
+
 // The target's row as it will be, but for who refers to what.
 Result<FileRow> joined(const Tables& tables, const Found& target,
                        const std::vector<Found>& sources) {
@@ -160,7 +168,8 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
     TRY_VOID(join_segments(row, added));
     const bool head_of_blocks = row.content.empty() || !row.extents.empty();
     mixed = mixed || (!added.content.empty() && !row.extents.empty()) ||
-            (added.content.empty() && !added.extents.empty() && !head_of_blocks);
+            (added.content.empty() && !added.extents.empty() && !head_of_blocks &&
+             !may_have_moved_head(tables, added));
     row.content += added.content;
     moved += added.extents.size();
     for (Extent extent : added.extents) {
@@ -181,10 +190,31 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
                 "the joined file would have {} bytes; small files can have at most {}", small,
                 inline_bytes);
   }
+  if (row.content.size() > limits::kInlineBytesMax) {
+    return fail(Code::kTooLarge,
+                "encrypted, the joined file would take {} bytes; small files can take at most {}",
+                row.content.size(), limits::kInlineBytesMax);
+  }
   TRY_VOID(check_segment_count(row));
   if (row.extents.size() <= limits::kFileBlocksMax) return row;
   return fail(Code::kTooLarge, "the joined file would have {} blocks; at most {} are allowed",
               row.extents.size(), limits::kFileBlocksMax);
+}
+
+// Small files join as if they were inline, wherever their bytes are stored. This changes their rows
+// in `target` and `sources` only if they do not join as they are.
+Result<FileRow> joined_with_recall(const Tables& tables, Recall& recall, Found& target,
+                                   std::vector<Found>& sources) {
+  auto as_stored = joined(tables, target, sources);
+  // Mutant M5700: a small file in blocks joins no inline file.
+  if (as_stored || tables.settings().settings.cluster_version < kAgingVersion || MUTANT("M5700"))
+    return as_stored;
+  // The last append block tells the next primary which records were stored.
+  if (std::ranges::count(target.row.extents, target.row.last_append, &Extent::block) == 0)
+    recall.make_inline(tables, target.row);
+  for (Found& source : sources) recall.make_inline(tables, source.row);
+  auto as_inline = joined(tables, target, sources);
+  return as_inline ? as_inline : as_stored;
 }
 
 // Bytes that stay behind as a noncurrent version count twice.
@@ -311,9 +341,16 @@ Response apply(Tables& tables, const EntryContext& entry, const Concatenate& ope
                 target.row.length(), *operation.at);
   }
   TRY(sources, find_sources(tables, entry, operation, target));
-  TRY(row, joined(tables, target, sources));
+  Recall recall(operation.recalled);
+  TRY(row, joined_with_recall(tables, recall, target, sources));
   TRY_VOID(check_quota_of_join(tables, target, sources));
+  // Mutant M5701: files are joined before the leader has read their bytes.
+  if (!recall.is_complete() && !MUTANT("M5701")) return Unfinished{.unread = recall.ranges()};
 
+  if (!recall.ranges().empty()) {
+    store_recalled(tables, entry, target.file, target.row);
+    for (const Found& source : sources) store_recalled(tables, entry, source.file, source.row);
+  }
   target.change.begin_version(tables, entry, row);
   for (Found& source : sources) {
     source.change.unlink(tables, entry);

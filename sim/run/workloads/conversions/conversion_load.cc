@@ -15,8 +15,6 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/conversions.h"
-#include "nodes/client/put/put_parts.h"
-#include "nodes/transport/session.h"
 #include "sim/check/content.h"
 #include "sim/run/cluster/desk.h"
 #include "sim/run/faults/drawn_faults.h"
@@ -53,6 +51,8 @@ class ConversionLoad final : public WorkloadRun {
         figures_["blocks_recoded"] += metadata::recoded_in(commit->generation) ? 1 : 0;
       if (const auto* move = std::get_if<metadata::MoveBytes>(&operation))
         figures_["inline_files_moved"] += move->ranges.front().from ? 0 : move->ranges.size();
+      if (const auto* join = std::get_if<metadata::Concatenate>(&operation))
+        figures_["joins_with_recall"] += join->recalled.empty() ? 0 : 1;
       figures_["demands_checked"] += std::holds_alternative<metadata::CheckDemands>(operation);
     }
   }
@@ -148,8 +148,7 @@ class ConversionLoad final : public WorkloadRun {
     if (joined) {
       ++figures_["aged_files_joined"];
       co_await remember(client, target.first, bytes);
-    } else if (joined.error().message.starts_with("a small file and a large one") &&
-               (co_await client.put_parts().session.inline_bytes()).value_or(0) >= bytes.size()) {
+    } else if (joined.error().is(Code::kPrecondition)) {
       run_.violations.add(Oracle::kLinearizability, "the small files {} and {} no longer join",
                           target.first, source.first);
     }
@@ -259,7 +258,6 @@ class ConversionLoad final : public WorkloadRun {
   bool verified_ = false;
 };
 
-// The model of files knows a file as inline for ever, so only join_aged_file() joins cold files.
 // Smaller files pay for the time that the conversions take.
 void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
   Random random = Random(seed).fork("conversions");
@@ -275,7 +273,6 @@ void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
   for (Workload& load : scenario.workload)
     load.size_max = std::min<uint64_t>(load.size_max, 32 << 10);
   if (random.chance(1, 2)) return;
-  for (Workload& load : scenario.workload) load.mix.concatenate = 0;
   shape.inline_bytes = 4096;
   shape.cold_after = draw_duration(random, 1s, 5s);
 }
@@ -289,6 +286,14 @@ std::vector<Mutant> rewriter_mutants() {
       {"M4103", "a recoded block survives fewer losses", {Oracle::kDurability}, "blocks_recoded"},
       {"M4104", "a move changes the version of a file", {Oracle::kLinearizability}, "pack_moves"},
       {"M4105", "the blocks of a slow log are never joined", {Oracle::kRedundancy}, kJudged},
+      {"M5700",
+       "a small file in blocks joins no inline file",
+       {Oracle::kLinearizability},
+       "joins_with_recall"},
+      {"M5701",
+       "small files are joined before their bytes are read",
+       {Oracle::kWrongBytes},
+       "joins_with_recall"},
   };
 }
 
@@ -301,7 +306,7 @@ WorkloadKind conversions_workload() {
       .make = make_workload<ConversionLoad>,
       .redraw = redraw_with_conversions,
       .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked",
-                  "aged_files_joined"},
+                  "aged_files_joined", "joins_with_recall"},
       .floors = {{"conversions_judged", 15}, {"blocks_recoded", 500}, {"inline_files_moved", 20}},
       .mutants = {rewriter_mutants()}};
 }

@@ -93,7 +93,8 @@ void Load::judge_history(const History& history, const RunEvidence& evidence) {
                                       : first_read_like_last(record_.history, path);
   };
   std::vector<LogIndex> positions;
-  SearchOptions search{.inline_bytes = scenario_.cluster.inline_bytes};
+  SearchOptions search{.inline_bytes = scenario_.cluster.inline_bytes,
+                       .inline_files_move = scenario_.cluster.cold_after > 0s};
   if (const auto* commands = evidence.commands) {
     Violations unheard;
     const LoggedTree logged =

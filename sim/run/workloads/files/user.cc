@@ -5,9 +5,7 @@
 
 #include "core/env/env.h"
 #include "nodes/client/memory_stream.h"
-#include "nodes/client/put/put_parts.h"
 #include "nodes/client/read/read_path.h"
-#include "nodes/transport/session.h"
 #include "sim/check/s3/object_paths.h"
 
 namespace dogfs::sim {
@@ -83,12 +81,8 @@ Task<Result<LogIndex>> User::call(size_t number, Buffer bytes) {
       // Past the trash, which is judged with the objects.
       co_return position_of(co_await client_.remove(asked.path, asked.recursive, true));
     case Act::kTruncate: co_return position_of(co_await client_.truncate(asked.path, asked.cut_to));
-    case Act::kConcatenate: {
-      // The model judges one log entry. The workload of conversions judges small_joins.h.
-      const metadata::Concatenate join{asked.path, asked.sources};
-      CO_TRY(done, co_await client_.put_parts().session.execute(join));
-      co_return done.position;
-    }
+    case Act::kConcatenate:
+      co_return position_of(co_await client_.concatenate(asked.path, asked.sources));
     case Act::kSetQuota: co_return position_of(co_await client_.set_quota(asked.path, asked.quota));
     case Act::kUse: co_return co_await use(number);
     case Act::kSetAttributes: co_return co_await set_attributes(number);

@@ -7,8 +7,6 @@
 #include "core/namespace/api/trash_order.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/restore.h"
-#include "nodes/client/put/put_parts.h"
-#include "nodes/transport/session.h"
 #include "sim/run/workloads/objects/wire.h"
 
 namespace dogfs::sim {
@@ -18,19 +16,6 @@ template <class T>
 Result<void> outcome_of(const Result<T>& result) {
   if (result) return {};
   return fail(result.error());
-}
-
-// The model has no place for the version that nodes/client/small_joins.h adds to a source.
-Task<Result<void>> join_in_one_entry(nodes::Client& client, std::string path, std::string source) {
-  const metadata::Concatenate join{path, {source}};
-  const auto first = co_await client.put_parts().session.execute(join);
-  if (first || !first.error().message.contains("is being appended to")) co_return outcome_of(first);
-  for (const std::string& name : {path, source}) {
-    const auto file = co_await client.attributes(name);
-    if (!file || (file->appending && !co_await client.close_appends({file->home, file->id})))
-      co_return outcome_of(first);
-  }
-  co_return outcome_of(co_await client.put_parts().session.execute(join));
 }
 
 // Without its slash.
@@ -92,7 +77,8 @@ Task<Result<void>> NativeCommands::call(std::string root, model::Request request
     case Verb::kMakeDirectory:
       co_return outcome_of(co_await client_.make_directory(directory(path), false, std::nullopt));
     case Verb::kTruncate: co_return outcome_of(co_await client_.truncate(path, *request.length));
-    case Verb::kConcatenate: co_return co_await join_in_one_entry(client_, path, source);
+    case Verb::kConcatenate:
+      co_return outcome_of(co_await client_.concatenate(path, std::vector(1, source)));
     case Verb::kOpenAppend: {
       CO_TRY(appender, co_await client_.open_append(path, {.create = false}));
       appender_ = std::move(appender);

@@ -41,7 +41,7 @@ const std::vector<CallRight>& call_rights() {
       {{kMetadata, kChangeRootKey}, kMetadata | kGateway | kStranger},
       {{kMetadata, kLogs}, kGateway},
       {{kChunk, kShardBegin}, kChunk | kGateway | kUser | kStranger},
-      {{kChunk, kShardRead}, kChunk | kGateway | kUser | kStranger},
+      {{kChunk, kShardRead}, kKeys},
       {{kChunk, kShardStat}, kChunk | kGateway},
       {{kChunk, kShardDelete}, {}},
       {{kChunk, kDrainDisk}, kGateway},

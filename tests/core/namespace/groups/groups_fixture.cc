@@ -168,7 +168,7 @@ QueryResponse GroupsFixture::gather(const Query& query, const Spread& spread) {
 Response GroupsFixture::run(GroupId group, Command command) {
   Response response = apply(group, command);
   const auto* unfinished = answer_of_kind<Unfinished>(response);
-  if (unfinished == nullptr || unfinished->locked) return response;
+  if (unfinished == nullptr || unfinished->locked || !unfinished->unread.empty()) return response;
   Transaction transaction = begin(group);
   lock_until_unhindered(transaction, [&] {
     const auto ahead = [&](const StateMachine& view) {
@@ -179,7 +179,8 @@ Response GroupsFixture::run(GroupId group, Command command) {
   });
   command.transaction = pack(transaction);
   response = apply(group, command);
-  REQUIRE_MESSAGE(answer_of_kind<Unfinished>(response) == nullptr,
+  unfinished = answer_of_kind<Unfinished>(response);
+  REQUIRE_MESSAGE((unfinished == nullptr || !unfinished->unread.empty()),
                   "the decision needs more than its rehearsal");
   if (!delays_outcomes) end(transaction.id);
   return response;

@@ -137,6 +137,48 @@ TEST_CASE("inline bytes are shown and moved only by their fingerprint, and never
   }
 }
 
+TEST_CASE("a moved file joins inline files in the entry that brings its bytes") {
+  Rewriting fs;
+  const std::string bytes(600, 'x');
+  fs.done(fs.ask(SetInlineBytes{1000}));
+  fs.done(fs.put_inline("/moved", bytes));
+  fs.done(fs.put_inline("/new", "new"));
+  const FileHandle file = fs.file_of("/moved");
+  fs.moved(fs.copy_of({{file, {}, 0, 600, inline_fingerprint(file, bytes)}}));
+  Concatenate join{"/moved", {"/new"}};
+  std::string expected = bytes + "new";
+  SUBCASE("as the target") {}
+  SUBCASE("as a source") {
+    join = {"/new", {"/moved"}};
+    expected = "new" + bytes;
+  }
+  const auto read_for_entry = [&] {
+    join.recalled = std::get<Unfinished>(fs.done(fs.ask(join))).unread;
+    REQUIRE((join.recalled == std::vector<RecalledRange>{{fs.block_of("/moved").block, 0, 600}}));
+    join.recalled[0].bytes = bytes;
+    --fs.request.value;  // the leader proposes the same request again
+  };
+  read_for_entry();
+  fs.moved(fs.copy_of({{file, join.recalled[0].block, 0, 600}}));
+  read_for_entry();
+  join.recalled[0].bytes.pop_back();
+  read_for_entry();
+  const uint64_t contents = fs.machine.locate("/moved", {})->contents;
+  fs.done(fs.ask(join));
+  const FileLocation joined = *fs.machine.locate(join.path, {.contents = contents});
+  CHECK_EQ(joined.content, expected);
+  CHECK_EQ(joined.contents == contents, joined.file == file);
+  CHECK_FALSE(fs.machine.stat(join.sources[0]));
+  CHECK_EQ(fs.garbage(), 2u);
+}
+
+TEST_CASE("below the rewriter's cluster version a small file in blocks joins no inline file") {
+  Rewriting fs(kAgingVersion - 1);
+  fs.done(fs.put("/f", {10}));
+  fs.done(fs.put_inline("/g", "new"));
+  CHECK_EQ(outcome(fs.ask(Concatenate{"/f", {"/g"}})), "precondition");
+}
+
 TEST_CASE("a large file gets its stronger policy only after its last block") {
   Rewriting fs;
   fs.set_policy("/a", "rs-2-1");
