@@ -85,7 +85,8 @@ class SnapshotRowSender {
     const DentryRow entry = *decode_dentry(row.value, id);
     const std::string named =
         entry.kind == EntryKind::kFile ? key::file(entry.file()) : key::directory(entry.id);
-    if (const OldRow held = tables_.row_at(snapshot, named); held.exists())
+    if (const OldRow held = tables_.row_at(snapshot, named);
+        held.exists() && tables_.knows_policy_of(named, held))
       add(snapshot, named, held, levels);
   }
 

@@ -47,7 +47,7 @@ std::optional<OldRow> SnapshotSource::try_row(SnapshotNumber snapshot, const std
   if (snapshot == 0 && parsed.tag != Tag::kBlock) require_readable(own_, key);
   OldRow held = snapshot == 0 ? OldRow{std::string(own_.rows().find(key).value_or(""))}
                               : own_.row_at(snapshot, key);
-  if (held.exists() || !own_.partitioned()) return held;
+  if (!own_.partitioned() || (held.exists() && own_.knows_policy_of(key, held))) return held;
   const bool may_be_spread = is_name_key(parsed) && snapshot != 0;
   const Slot owner =
       owning_slot(parsed, may_be_spread ? mark(snapshot, InodeId(parsed.id)) : nullptr);

@@ -122,6 +122,15 @@ void SnapshotView::load(const std::string& key, OldRow row) {
   } else if (tag == Tag::kFile) {
     FileRow file = *decode<FileRow>(row.value);
     if (file.extents.size() + file.posix.links.size() > 1) files_.push_back(key);
+    // The row of a removed hard link has missed later conversions. A miss repeats the whole read.
+    if (file.posix.link && file.block_count() > 0) {
+      const auto linked = source_.try_row(snapshot(), key::file(file.posix.link->file));
+      if (linked && linked->exists() &&
+          peek_file_policy(linked->value).is_weaker_than(file.policy)) {
+        file.policy = peek_file_policy(linked->value);
+        row.value = encode(file, true);
+      }
+    }
     // Mutant M4512: an open append block goes on growing in a snapshot.
     if (file.unsealed() && !MUTANT("M4512")) {
       file.extents.pop_back();

@@ -443,6 +443,11 @@ bool peek_directory_name(std::string_view bytes) {
   return static_cast<Link>(bytes[1] & ~(kRemovedBit | kNoncurrentBit)) == Link::kDirectory;
 }
 
+placement::Policy peek_file_policy(std::string_view bytes) {
+  Decoder in(bytes.substr((bytes[1] & kFileMoreBit) != 0 ? 3 : 2));
+  return *placement::Policy::from_code(in.u16());
+}
+
 bool peek_pin(std::string_view bytes) {
   return (bytes[1] & kFileMoreBit) != 0 && (bytes[2] & kFilePinsBit) != 0;
 }

@@ -430,6 +430,7 @@ Result<DentryRow> decode_dentry(std::string_view bytes, InodeId directory);
 
 // The state of a file row, without decoding the rest; its bytes must be a file row.
 FileState peek_file_state(std::string_view bytes);
+placement::Policy peek_file_policy(std::string_view bytes);
 bool peek_pin(std::string_view bytes);
 // Likewise whether a dentry names a directory.
 bool peek_directory_name(std::string_view bytes);

@@ -321,6 +321,8 @@ class Tables {
   OldRow as_old_row(const key::Parsed& key, std::optional<std::string_view> value) const;
   // Whether the file is older than the newest snapshot, which may be of another directory.
   bool would_keep(FileHandle file) const;
+  // False for the old row of a file of another group, if this group no longer hears of its changes.
+  bool knows_policy_of(const std::string& key, const OldRow& row) const;
   // The directory with the first name of a published file.
   InodeId directory_of_file(FileHandle file) const;
   // Null unless these tables are the view of a snapshot.
@@ -472,6 +474,7 @@ class Tables {
                           std::optional<std::string_view> after);
   void keep_old_place(const key::Parsed& parsed, std::string_view value, bool is_new);
   void keep_old_row(const std::string& key, std::optional<std::string_view> before, bool goes);
+  void lower_old_policies(const std::string& key, const placement::Policy& policy);
   void account_for_snapshots(const key::Parsed& parsed, std::string_view value, int sign);
   void note_change(const std::string& key, Tag tag);
   void account_directory_name(const key::Parsed& parsed, std::string_view value, int sign);

@@ -58,9 +58,29 @@ class SnapshotRowCheck {
       wrong(path, "has another row");
   }
 
+  // Returns the storage policy that the snapshot shows. A conversion may have lowered it.
+  placement::Policy compare_file(metadata::FileHandle handle, metadata::FileRow then,
+                                 const std::string& path) {
+    const std::string key = metadata::key::file(handle);
+    const Slot slot = slot_of(handle.file);
+    const auto now =
+        metadata::decode<metadata::FileRow>(owner(slot).row_at(record_.number, key).value);
+    if (now && then.block_count() > 0 && now->policy.is_weaker_than(then.policy)) {
+      then.policy = now->policy;
+      if (then != *now) wrong(path, "has another row");
+    } else {
+      compare(key, slot, path);
+    }
+    return then.policy;
+  }
+
+  bool was_weakened(BlockId id, const metadata::BlockRow& now) const {
+    return now.unmarked_policy().is_weaker_than(then_.block(id)->unmarked_policy());
+  }
+
   void file(metadata::FileHandle handle, const std::string& path) {
-    compare(metadata::key::file(handle), slot_of(handle.file), path);
     const metadata::FileRow row = then_.file(handle).value_or(metadata::FileRow());
+    const placement::Policy shown = compare_file(handle, row, path);
     if (row.posix.link) file(row.posix.link->file, path);
     for (const metadata::FileHandle span : row.spans()) file(span, path);
     for (const metadata::Extent& extent : row.extents) {
@@ -68,6 +88,10 @@ class SnapshotRowCheck {
       if (extent.length > 0 && (!block || block->is_garbage()))
         violations_.add(Oracle::kDurability, "block {} of {:?} in snapshot {} was freed",
                         extent.block, path, record_.number);
+      else if (block && was_weakened(extent.block, *block) &&
+               block->assured_policy().is_weaker_than(shown))
+        violations_.add(Oracle::kDurability, "snapshot {} shows {:?} as {}, and its block is {}",
+                        record_.number, path, shown.text(), block->assured_policy().text());
     }
   }
 

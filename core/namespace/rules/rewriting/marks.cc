@@ -193,6 +193,8 @@ Response apply(Tables& tables, const EntryContext&, const CheckDemands& operatio
   auto block = tables.block(id);
   if (!block || block->is_garbage() || !block->unchecked_from) return Done{};
   placement::Policy policy = *block->converts_to;
+  // A snapshot since the mark may have a stronger file that is gone by now.
+  if (tables.has_snapshots()) policy = stronger_policy(policy, block->unmarked_policy());
   // Each file of another group costs a round of the transaction.
   const size_t most = tables.in_transaction() ? 2 : limits::kConversionStepMax;
   auto file = tables.first_referrer(id, *block->unchecked_from);

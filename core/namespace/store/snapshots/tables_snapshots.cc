@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/base/mutation.h"
 #include "core/namespace/store/groups/packing.h"
@@ -39,6 +40,31 @@ OldRow Tables::row_at(SnapshotNumber snapshot, const std::string& key) const {
 bool Tables::would_keep(FileHandle file) const {
   if (!snapshots_.any()) return false;
   return row_at(snapshots_.newest(), key::file(file)).exists();
+}
+
+bool Tables::knows_policy_of(const std::string& key, const OldRow& row) const {
+  return key::tag_of(key) != Tag::kFile || owns(file_in(must_parse(key)).file) || rows_.find(key) ||
+         must_decode<FileRow>(row.value).block_count() == 0;
+}
+
+// A conversion lowers a file's row, and then its blocks, which the old rows may name, too.
+void Tables::lower_old_policies(const std::string& key, const placement::Policy& policy) {
+  const std::string first = key::old_row(key, 0);
+  std::vector<std::pair<std::string, std::string>> rows;
+  for (Cursor at = rows_.seek(first); at.valid() && key::is_same_old_key(first, at.key());
+       at.next())
+    if (!at.value().empty()) rows.emplace_back(at.key(), at.value());
+  for (const auto& [old, before] : rows) {
+    auto row = must_decode<OldRow>(before);
+    auto file = must_decode<FileRow>(row.value);
+    if (file.block_count() == 0 || !policy.is_weaker_than(file.policy)) continue;
+    file.policy = policy;
+    row.value = encode(file, true);
+    const std::string after = encode(row);
+    account(must_parse(old), before, Act::kErased);
+    rows_.put(old, after);
+    account(must_parse(old), after, Act::kWritten);
+  }
 }
 
 // No guard hears of old rows: they follow from the write that the guard has allowed.
@@ -101,6 +127,12 @@ void Tables::keep_for_snapshots(const std::string& key, const key::Parsed& parse
   const auto is_locked = [&](const auto& lock) { return lock.second.claim.exclusive.around(key); };
   if (std::ranges::any_of(locks_, is_locked) && MUTANT("M4502")) return;
   keep_old_row(key, before, !stays);
+  // Mutant M5702: a snapshot names the storage policy from before a conversion.
+  if (parsed.tag != Tag::kFile || !stays || MUTANT("M5702")) return;
+  const placement::Policy policy = peek_file_policy(*after);
+  // A copy that returns to this group may have been lowered elsewhere.
+  if (before ? policy.is_weaker_than(peek_file_policy(*before)) : !owns(file_in(parsed).file))
+    lower_old_policies(key, policy);
 }
 
 void Tables::begin_tree_snapshot(const TreeSnapshot& record) {

@@ -395,6 +395,10 @@ std::vector<Mutant> tree_snapshot_mutants() {
        "denied.right_of_then"},
       {"M4514", "a diff misses changes in place", torn, kAny},
       {"M4515", "old rows outlive their snapshots", {Oracle::kSpace}, kAny},
+      {"M5702",
+       "a snapshot names the policy from before a conversion",
+       {Oracle::kDurability},
+       "blocks_recoded"},
   };
 }
 

@@ -66,6 +66,22 @@ struct SnapshotPromise {
   void operator()(auto&) const {}
 };
 
+// A conversion lowers the storage policies in a snapshot. The SnapshotWatch judges them.
+void take_lowered_policies(const metadata::Answer& found, metadata::Answer& expected) {
+  const auto take = [](const metadata::Attributes& now, metadata::Attributes& then) {
+    if (now.kind == metadata::EntryKind::kFile && now.policy.is_weaker_than(then.policy))
+      then.policy = now.policy;
+  };
+  if (found.index() != expected.index()) return;
+  if (const auto* file = std::get_if<metadata::Attributes>(&found))
+    take(*file, std::get<metadata::Attributes>(expected));
+  if (const auto* page = std::get_if<metadata::Listing>(&found)) {
+    auto& entries = std::get<metadata::Listing>(expected).entries;
+    for (size_t i = 0; i < std::min(entries.size(), page->entries.size()); ++i)
+      take(page->entries[i].attributes, entries[i].attributes);
+  }
+}
+
 struct SnapshotReading {
   nodes::Client& past;
   const KeptSnapshot& kept;
@@ -79,6 +95,7 @@ struct SnapshotReading {
       co_return fail(found.error());
     std::visit(SnapshotPromise{true}, expected);
     if (found) std::visit(SnapshotPromise{false}, found->value);
+    if (found) take_lowered_policies(found->value, expected);
     if (!found || found->value != expected)
       violations.add(Oracle::kTreeSnapshot, "{} of {} in snapshot {} of {} answers {}",
                      metadata::query_name(query), path, kept.number, kept.path,

@@ -72,6 +72,33 @@ TEST_CASE_FIXTURE(SnapshotScene, "a snapshot that is deleted out of order takes 
   check();
 }
 
+TEST_CASE_FIXTURE(SnapshotScene, "a snapshot shows the weaker policy of a later conversion") {
+  const auto weak = *placement::Policy::parse("rs-2-1");
+  const InodeId folder = std::get<Attributes>(*read(StatQuery{"/photos/folder"})).id;
+  must(EnableMounts{});
+  for (int i = 0; i < 6; ++i) {  // the names lie in different groups
+    const std::string path = fmt::format("/photos/dog{}", i), link = path + "-link";
+    put("/photos/new");
+    must(Rename{"/photos/new", path});
+    if (i % 2 == 0)
+      must(RestoreEntry{.path = link, .step = RestoreStep::kLink, .linked_path = path});
+    const SnapshotNumber number = take("/photos");
+    if (i % 2 == 0) remove(link);
+    must(Rename{path, "/photos/folder/dog"});
+    must(SetLayout{"/photos/folder", {.policy = weak}});
+    REQUIRE(lead(owner_of(slot_of(folder)), ConvertFiles{{{folder, "dog"}}}));
+    remove("/photos/folder/dog");
+    for (const auto& [group, machine] : groups) {
+      first_asked = group;
+      CHECK((std::get<Attributes>(read_at(number, StatQuery{path}).value()).policy == weak));
+      const auto page = std::get<Listing>(read_at(number, ListQuery{"/photos", "", 10}).value());
+      for (const ListEntry& entry : page.entries)
+        CHECK((entry.name == "folder" || entry.attributes.policy == weak));
+    }
+  }
+  check();
+}
+
 TEST_CASE_FIXTURE(SnapshotScene, "metadata with snapshots are saved and loaded as they are") {
   put("/photos/dog");
   const SnapshotNumber number = take("/photos");
