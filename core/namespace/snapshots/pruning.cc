@@ -25,11 +25,22 @@ void OldRowJudge::judge(const OldKey& from, std::vector<std::string>& unneeded) 
     const SnapshotNumber before = std::exchange(number, key::number_of_old(at.key()));
     if (number < from.number) continue;
     const OldRow row = *decode<OldRow>(at.value());
+    if (key.tag == Tag::kFile && row.exists() && is_exported_between(before, number)) continue;
     if (std::none_of(std::reverse_iterator(records.upper_bound(number)),
                      std::reverse_iterator(records.upper_bound(before)),
                      [&](const auto& served) { return needs(served.first, key, row); }))
       unneeded.emplace_back(at.key());
   }
+}
+
+// Whether an export has a snapshot in (after, last] that was deleted since.
+bool OldRowJudge::is_exported_between(SnapshotNumber after, SnapshotNumber last) {
+  if (!exported_) {
+    exported_.emplace();
+    for (const auto& [number, record] : root_.snapshots().records)
+      exported_->insert(record.deleted_since.begin(), record.deleted_since.end());
+  }
+  return exported_->upper_bound(after) != exported_->upper_bound(last);
 }
 
 bool OldRowJudge::needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row) {

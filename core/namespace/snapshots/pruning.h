@@ -3,6 +3,8 @@
 // that lay below its directory at its moment. Lives within one run of a read.
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,12 +26,14 @@ class OldRowJudge {
   void judge(const OldKey& from, std::vector<std::string>& unneeded);
 
  private:
+  bool is_exported_between(SnapshotNumber after, SnapshotNumber last);
   bool needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row);
   bool lay_below(const TreeSnapshot& record, InodeId directory);
 
   SnapshotSource& source_;
   const Tables& root_;
   std::map<std::pair<SnapshotNumber, InodeId>, bool> below_;
+  std::optional<std::set<SnapshotNumber>> exported_;
 };
 
 }  // namespace dogfs::metadata

@@ -43,6 +43,8 @@ class SnapshotRowCheck {
     }
   }
 
+  std::set<BlockId> blocks;  // that the walk has met
+
  private:
   const metadata::Tables& owner(Slot slot) const {
     return **std::ranges::find_if(groups_, [slot](auto* group) { return group->owns_slot(slot); });
@@ -85,6 +87,7 @@ class SnapshotRowCheck {
     for (const metadata::FileHandle span : row.spans()) file(span, path);
     for (const metadata::Extent& extent : row.extents) {
       const auto block = owner(slot_of(extent.block)).block(extent.block);
+      if (extent.length > 0) blocks.insert(extent.block);
       if (extent.length > 0 && (!block || block->is_garbage()))
         violations_.add(Oracle::kDurability, "block {} of {:?} in snapshot {} was freed",
                         extent.block, path, record_.number);
@@ -124,10 +127,43 @@ void SnapshotWatch::follow(const Groups& groups) {
                       number);
     complete += record.directory ? 1 : 0;
   }
-  if (std::exchange(complete_, complete) != complete) check(groups);
+  if (std::exchange(complete_, complete) == complete) return;
+  check(groups);
+  follow_exports(groups);
+}
+
+void SnapshotWatch::follow_exports(const Groups& groups) {
+  const auto& records = groups.front()->snapshots().records;
+  std::erase_if(exported_, [&](const auto& known) { return !records.contains(known.first); });
+  for (const auto& [number, record] : records) {
+    if (record.origin != metadata::SnapshotOrigin::kExport || exported_.contains(number)) continue;
+    std::set<BlockId>& blocks = exported_[number];
+    for (const auto& [earlier, then] : moments_) {
+      const metadata::TreeSnapshot& within = records.at(earlier);
+      if (!within.directory || within.origin == metadata::SnapshotOrigin::kExport) continue;
+      SnapshotRowCheck walk(groups, within, then->tables(), violations_);
+      walk.directory(within.directory, ".");
+      blocks.merge(walk.blocks);
+    }
+  }
+}
+
+void SnapshotWatch::check_exports(const Groups& groups) const {
+  for (const auto& [number, blocks] : exported_) {
+    for (const BlockId id : blocks) {
+      const auto keeps = [id](const metadata::Tables* group) {
+        const auto block = group->owns_slot(slot_of(id)) ? group->block(id) : std::nullopt;
+        return block && !block->is_garbage();
+      };
+      if (std::ranges::none_of(groups, keeps))
+        violations_.add(Oracle::kDurability, "block {} of a snapshot in export {} was freed", id,
+                        number);
+    }
+  }
 }
 
 void SnapshotWatch::check(const Groups& groups) const {
+  check_exports(groups);
   for (const auto& [number, record] : groups.front()->snapshots().records) {
     const auto then = moment(number);
     if (!record.directory || !then) continue;

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "core/namespace/state_machine.h"
@@ -26,9 +27,14 @@ class SnapshotWatch {
   std::shared_ptr<const metadata::StateMachine> moment(metadata::SnapshotNumber number) const;
 
  private:
+  void follow_exports(const Groups& groups);
+  void check_exports(const Groups& groups) const;
+
   Violations& violations_;
   std::map<metadata::SnapshotNumber, std::shared_ptr<const metadata::StateMachine>> moments_;
   size_t complete_ = 0;
+  // For each snapshot of an export, the blocks of the snapshots in that export.
+  std::map<metadata::SnapshotNumber, std::set<BlockId>> exported_;
 };
 
 }  // namespace dogfs::sim

@@ -47,6 +47,9 @@ struct TreeSnapshot {
   std::optional<WallTime> keep_until = {};
   SnapshotOrigin origin = SnapshotOrigin::kManual;
   uint32_t unsealed_files = 0;  // their open append blocks could not be sealed, and are left out
+  // Of an export: the earlier snapshots that were deleted since, in order. An import brings them
+  // back, so their blocks stay. Stored in the root group, and never sent.
+  std::vector<SnapshotNumber> deleted_since = {};
   void describe(auto& fields) {
     fields(1, "number", number);
     fields(2, "name", name, kSnapshotNameBytesMax);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/tree/resolve.h"
@@ -54,6 +55,19 @@ void forget_tree_snapshot(Tables& tables, SnapshotNumber number) {
   if (record == tables.snapshots().records.end()) return;
   if (!record->second.directory || !tables.owns(kRootDirectory))
     tables.put_row(key::tree_snapshot(number), std::nullopt);
+}
+
+// A snapshot that is not complete yet may become that of an export.
+void keep_for_exports(Tables& tables, SnapshotNumber deleted) {
+  const auto& records = tables.snapshots().records;
+  std::vector<TreeSnapshot> exports;
+  for (auto at = records.upper_bound(deleted); at != records.end(); ++at)
+    if (at->second.origin == SnapshotOrigin::kExport || !at->second.directory)
+      exports.push_back(at->second);
+  for (TreeSnapshot& record : exports) {
+    record.deleted_since.insert(std::ranges::lower_bound(record.deleted_since, deleted), deleted);
+    tables.put_row(key::tree_snapshot(record.number), encode(record));
+  }
 }
 
 }  // namespace
@@ -121,6 +135,8 @@ Response apply(Tables& tables, const EntryContext& entry, const CreateTreeSnapsh
     record.directory = directory;
     tables.begin_tree_snapshot(record);
   } else if (records.contains(cut.number) && !records.at(cut.number).directory) {
+    if (record.origin == SnapshotOrigin::kExport)
+      record.deleted_since = records.at(cut.number).deleted_since;
     tables.put_row(key::tree_snapshot(record.number), encode(record));
   } else {
     return fail(Code::kUnavailable,
@@ -139,6 +155,9 @@ Response apply(Tables& tables, const EntryContext& entry, const DeleteTreeSnapsh
                 "snapshot {} of {} was created with --keep-until, and cannot be deleted for "
                 "another {} seconds",
                 shown(found->second.name), shown(found->second.path), left);
+  // Mutant M5703: an export does not keep the blocks of a snapshot that is deleted after it.
+  if (found->second.origin != SnapshotOrigin::kExport && !MUTANT("M5703"))
+    keep_for_exports(tables, operation.number);
   tables.put_row(key::tree_snapshot(operation.number), std::nullopt);
   return Done{};
 }

@@ -21,10 +21,11 @@ struct PackedTreeSnapshot {
   TreeSnapshot record;
   uint64_t created = 0;
   std::optional<uint64_t> keep_until;
+  Appended<std::vector<SnapshotNumber>> deleted_since;
   auto fields(this auto& self) {
     auto& r = self.record;
     return std::tie(r.number, r.name, r.path, r.directory, self.created, r.clock, self.keep_until,
-                    r.origin, r.unsealed_files);
+                    r.origin, r.unsealed_files, self.deleted_since);
   }
 };
 
@@ -108,7 +109,8 @@ Result<OldRow> decode(std::string_view bytes) {
 }
 
 std::string encode(const TreeSnapshot& record) {
-  PackedTreeSnapshot packed{record, static_cast<uint64_t>(record.created.nanoseconds), {}};
+  PackedTreeSnapshot packed{
+      record, static_cast<uint64_t>(record.created.nanoseconds), {}, {record.deleted_since}};
   if (record.keep_until) packed.keep_until = static_cast<uint64_t>(record.keep_until->nanoseconds);
   return pack(packed);
 }
@@ -119,6 +121,7 @@ Result<TreeSnapshot> decode(std::string_view bytes) {
   packed.record.created = WallTime{static_cast<int64_t>(packed.created)};
   if (packed.keep_until)
     packed.record.keep_until = WallTime{static_cast<int64_t>(*packed.keep_until)};
+  packed.record.deleted_since = std::move(packed.deleted_since.value);
   return std::move(packed.record);
 }
 

@@ -236,10 +236,16 @@ class SnapshotLoad final : public WorkloadRun {
     co_return co_await desk.client.close_appends(file->file());
   }
 
+  // The export has a snapshot that alone has a block, and that is deleted next.
   Step export_all(Desk desk) {
+    const std::string path = new_name();
+    CO_TRY_VOID(co_await put(desk, path, false));
+    CO_TRY_VOID(co_await take(desk, top_));
+    CO_TRY_VOID(co_await desk.client.truncate(path, 0));
     ExportWithSnapshot exported;
     CO_TRY_VOID(co_await desk.client.export_namespace(exported, std::string(kTreeSnapshotStem)));
     check_exported_names(exported.rows, run_.violations);
+    CO_TRY_VOID(co_await forget(desk, kept_.size() - 1));
     co_return Result<void>();
   }
 
@@ -399,6 +405,7 @@ std::vector<Mutant> tree_snapshot_mutants() {
        "a snapshot names the policy from before a conversion",
        {Oracle::kDurability},
        "blocks_recoded"},
+      {"M5703", "an export loses the blocks of a deleted snapshot", {Oracle::kDurability}, kAny},
   };
 }
 

@@ -15,9 +15,9 @@
 
 namespace dogfs::metadata {
 
-SnapshotNumber SnapshotFixture::take(const std::string& path) {
+SnapshotNumber SnapshotFixture::take(const std::string& path, SnapshotOrigin origin) {
   const SnapshotNumber number = next_snapshot_number(groups.at(kRootGroup).tables());
-  CreateTreeSnapshot create{path, std::to_string(number)};
+  CreateTreeSnapshot create{path, std::to_string(number), {}, origin};
   if (groups.size() > 1) {
     for (const auto& [group, machine] : groups)
       REQUIRE(lead(group, StepTreeSnapshots{.begin = TreeSnapshot{number, create.name, path}}));

@@ -15,7 +15,7 @@ namespace dogfs::metadata {
 
 class SnapshotFixture : public GroupsFixture {
  public:
-  SnapshotNumber take(const std::string& path);
+  SnapshotNumber take(const std::string& path, SnapshotOrigin origin = SnapshotOrigin::kManual);
   void drop(SnapshotNumber number);
   // Prunes old rows, and frees the held blocks that no group names.
   void tidy_up();

@@ -99,6 +99,22 @@ TEST_CASE_FIXTURE(SnapshotScene, "a snapshot shows the weaker policy of a later 
   check();
 }
 
+TEST_CASE_FIXTURE(SnapshotScene, "a deleted snapshot keeps its blocks until the next export") {
+  put("/photos/dog");
+  const SnapshotNumber monday = take("/photos");
+  remove("/photos/dog");
+  const SnapshotNumber exported = take("/", SnapshotOrigin::kExport);
+  drop(monday);
+  tidy_up();
+  CHECK_EQ(total(&Counters::held_bytes), 100);
+  CHECK_FALSE(has(monday, "/photos/dog"));
+  check();
+  take("/", SnapshotOrigin::kExport);
+  drop(exported);
+  tidy_up();
+  CHECK_EQ(total(&Counters::held_bytes), 0);
+}
+
 TEST_CASE_FIXTURE(SnapshotScene, "metadata with snapshots are saved and loaded as they are") {
   put("/photos/dog");
   const SnapshotNumber number = take("/photos");
