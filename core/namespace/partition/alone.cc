@@ -193,6 +193,10 @@ std::optional<Hindrance> write_alone(Tables& tables, const std::function<void()>
 std::optional<Hindrance> read_alone(const Tables& tables, const std::function<void()>& work,
                                     bool stale) {
   const AloneGuard guard(tables, stale);
+  // Mutant M5704: reads wait for the outcome of a change of the settings.
+  if (!stale && MUTANT("M5704"))
+    if (auto locked = hindrance_of([&] { require_readable(tables, key::tunables()); }))
+      return locked;
   return hindrance_of(work);
 }
 

@@ -270,7 +270,8 @@ class Distributor {
     const KeyInterval row = KeyInterval::of(key::settings());
     if (before.settings.cluster_version < kAgingVersion) return {row};
     const KeyInterval tunables = KeyInterval::of(key::tunables());
-    if (differ_in_rules(before, tables_.settings())) return {row, tunables};
+    // Mutant M5705: every change of the settings stops all writes until its outcome.
+    if (differ_in_rules(before, tables_.settings()) || MUTANT("M5705")) return {row, tunables};
     return {tunables};
   }
 

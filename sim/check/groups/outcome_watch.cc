@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "core/namespace/api/cluster_version.h"
+#include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/steps.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/tables.h"
@@ -38,6 +40,23 @@ bool brings_outcome(const metadata::Command& command, const metadata::Transactio
          unlock->outcome->since == since;
 }
 
+// The coordinator may be lost now. The participant must then go on reading, and storing, too,
+// unless the meaning of operations changes.
+Result<> check_pending_settings(const metadata::Tables& participant,
+                                const metadata::Operation& change) {
+  if (metadata::read_alone(participant, [] {})) return fail(Code::kUnavailable, "every read");
+  const bool only_tunes = std::holds_alternative<metadata::SetInlineBytes>(change) ||
+                          std::holds_alternative<metadata::SetTrash>(change) ||
+                          std::holds_alternative<metadata::SetStandIns>(change) ||
+                          std::holds_alternative<metadata::SetStrategy>(change);
+  if (!only_tunes || participant.settings().settings.cluster_version < metadata::kAgingVersion)
+    return {};
+  for (const auto& [transaction, lock] : participant.locks())
+    if (lock.claim.exclusive.around(metadata::key::settings()) != nullptr)
+      return fail(Code::kUnavailable, "every write");
+  return {};
+}
+
 }  // namespace
 
 OutcomeWatch::OutcomeWatch(TablesOf tables_of, Violations& violations)
@@ -49,7 +68,14 @@ void OutcomeWatch::follow(GroupId group, const metadata::Command& command) {
   for (const metadata::TransactionId& transaction : tables.decisions()) {
     if (!decided_.insert(transaction).second) continue;
     const metadata::DecisionRow decision = *tables.decision(transaction);
-    for (const metadata::Outcome& outcome : decision.outcomes) decided(transaction, outcome);
+    for (const metadata::Outcome& outcome : decision.outcomes) {
+      decided(transaction, outcome);
+      if (const auto serves = check_pending_settings(tables_of_(outcome.group), command.operation);
+          !serves)
+        violations_.add(
+            Oracle::kLiveness, "if group {} were lost amid {}, group {} would refuse {}", group,
+            metadata::operation_name(command.operation), outcome.group, serves.error().message);
+    }
   }
 }
 
