@@ -139,8 +139,10 @@ class Model {
     const File& after = added.file;
     const bool bytes_before = before.length > 0 && !before.in_blocks;
     const bool bytes_after = after.length > 0 && (!after.in_blocks || after.head > 0);
-    if (before.in_blocks && bytes_after) return "precondition";
-    if (bytes_before && after.in_blocks && !bytes_after) return "precondition";
+    const uint64_t inline_bytes = before.length + (after.head > 0 ? after.head : after.length);
+    const char* mixed = inline_bytes <= kInlineBytes ? "small" : "precondition";
+    if (before.in_blocks && bytes_after) return mixed;
+    if (bytes_before && after.in_blocks && !bytes_after) return mixed;
     File joined{.length = before.length + after.length,
                 .in_blocks = before.in_blocks || after.in_blocks};
     if (joined.in_blocks) joined.head = before.head + after.head;
@@ -345,6 +347,16 @@ class Run {
     return response;
   }
 
+  // Inline bytes and a small file in blocks wait for the leader, whom nobody plays here.
+  void concatenate(const std::string& path, const std::string& source) {
+    const Response response = ask(Concatenate{.path = path, .sources = {source}});
+    const std::string expected = model_.concatenate(path, source);
+    const bool waits = response && std::holds_alternative<Unfinished>(*response);
+    if (waits) sent_.pop_back();
+    if (expected == "small" && (waits || outcome(response) == "no_space")) return;
+    RC_ASSERT(!waits && outcome(response) == (expected == "small" ? "precondition" : expected));
+  }
+
   // A request sent again gets its old answer, or unknown once it was acknowledged; and either way
   // nothing changes.
   void send_again() {
@@ -379,9 +391,7 @@ class Run {
                   model_.truncate(a, length));
         break;
       }
-      case 6:
-        RC_ASSERT(outcome(ask(Concatenate{.path = a, .sources = {b}})) == model_.concatenate(a, b));
-        break;
+      case 6: concatenate(a, b); break;
       case 7: set_quota(a); break;
       case 8:
       case 9: {

@@ -140,7 +140,7 @@ Result<std::vector<Found>> find_sources(const Tables& tables, const EntryContext
 // A file that was moved out of the metadata before an append would otherwise have an inline head.
 bool may_have_moved_head(const Tables& tables, const FileRow& row) {
   return tables.settings().settings.cluster_version >= kAgingVersion && row.appends > 0 &&
-         row.length() > tables.settings().inline_bytes_accepted();
+         tables.settings().inline_bytes_accepted() >= limits::kMovedInlineBytesMin;
 }
 
 // The target's row as it will be, but for who refers to what.

@@ -66,7 +66,7 @@ TEST_CASE("no operation shares blocks that are weaker than its directory") {
   in_each_cluster([](AdmittingCluster& fs) {
     fs.set_policy("/top/a", "rep-1");
     fs.put("/top/a/weak", "weak", 2);
-    fs.put("/top/b/strong", "strong", 2);
+    fs.put("/top/b/strong", std::string(200, 's'), 100);  // too long to become inline
     for (const Operation& operation : std::vector<Operation>{
              Copy{.from = "/top/a/weak", .to = "/top/b/f"},
              Copy{.from = "/top/a/weak", .to = "/top/b/f", .steps = CopySteps{.blocks = 1}},
