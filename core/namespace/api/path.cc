@@ -1,5 +1,7 @@
 #include "core/namespace/api/path.h"
 
+#include <algorithm>
+
 #include "core/base/limits.h"
 
 namespace dogfs::metadata {
@@ -88,6 +90,7 @@ Result<std::vector<std::string_view>> parse_path(std::string_view path) {
   }
   std::vector<std::string_view> names;
   if (path == "/") return names;
+  names.reserve(static_cast<size_t>(std::ranges::count(path, '/')));
   for (size_t at = 1; at <= path.size();) {
     const size_t end = std::min(path.find('/', at), path.size());
     const auto name = path.substr(at, end - at);

@@ -171,6 +171,12 @@ bool Tables::has_default_acl(InodeId directory) const {
   return found != directories_.end() && found->second.has_default_acl;
 }
 
+bool Tables::lets_all_enter(InodeId directory) const {
+  guard_directory(directory);
+  const auto found = directories_.find(directory);
+  return found != directories_.end() && found->second.lets_all_enter;
+}
+
 bool Tables::implied(InodeId directory) const {
   guard_directory(directory);
   const auto found = directories_.find(directory);

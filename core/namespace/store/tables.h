@@ -88,6 +88,8 @@ class Tables {
   // It exists only for the keys below it.
   bool implied(InodeId directory) const;
   bool has_default_acl(InodeId directory) const;
+  // Its mode lets everybody enter, and it has no ACL. Unlike directory(), it decodes no row.
+  bool lets_all_enter(InodeId directory) const;
   // Directories with the label of a key, by the directory that they are in.
   struct MultipartUpload {
     InodeId uploads;
@@ -409,6 +411,7 @@ class Tables {
     Layout layout;
     bool implied = false;
     bool has_default_acl = false;
+    bool lets_all_enter = false;
     bool holds_parts = false;  // it is a multipart upload
     LogIndex use_changed_at;
     LogIndex holding_changed_at;

@@ -1,6 +1,7 @@
 // The part of Tables that keeps counters and sets in step with each row that comes or goes.
 
 #include "core/base/limits.h"
+#include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/store/stored_rows.h"
 #include "core/namespace/store/tables.h"
@@ -113,6 +114,11 @@ void Tables::account_directory(InodeId directory, std::string_view value, int si
   known.parent = row.parent;
   known.layout = row.layout();
   known.has_default_acl = !row.attributes.protection.default_acl.empty();
+  constexpr uint16_t kAllEnter = 0111;
+  // Mutant M5307: a directory stays open after its mode was changed.
+  known.lets_all_enter = (row.attributes.protection.acl.empty() &&
+                          (row.attributes.mode.value_or(kAllEnter) & kAllEnter) == kAllEnter) ||
+                         (known.lets_all_enter && MUTANT("M5307"));
   known.implied = has_label(row.attributes.labels, kImpliedLabel);
 }
 

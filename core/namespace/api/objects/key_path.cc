@@ -103,6 +103,16 @@ Result<std::string> path_of_key(std::string_view bucket, std::string_view key) {
   return path;
 }
 
+std::optional<std::string_view> plain_key_of(std::string_view path) {
+  const size_t slash = path.find('/', 1);
+  if (slash == path.npos || !may_be_bucket(path.substr(1))) return std::nullopt;
+  const std::string_view key = path.substr(slash + 1);
+  if (key.size() > limits::kKeyBytesMax || key.contains(kReservedName) ||
+      static_cast<size_t>(std::ranges::count(key, '/')) >= kPlainLevelsMax)
+    return std::nullopt;
+  return key;
+}
+
 std::optional<BucketKey> key_of_path(std::string_view path) {
   auto names = parse_path(path);
   if (names && !names->empty() && names->back() == kOwnObject) names->pop_back();

@@ -41,6 +41,8 @@ struct BucketKey {
   std::string key;
 };
 std::optional<BucketKey> key_of_path(std::string_view path);
+// The same key, if it is simply the end of the path, as most keys are. The path must be valid.
+std::optional<std::string_view> plain_key_of(std::string_view path);
 // Every top-level directory is a bucket, unless its name begins with a dot.
 inline bool may_be_bucket(std::string_view name) { return !name.starts_with('.'); }
 

@@ -163,7 +163,7 @@ Result<> check_access(const Asker* asker, const InodeAttributes& attributes, Ent
 
 Result<> check_directory(const Tables& tables, const Asker* asker, InodeId directory, Access access,
                          std::string_view path) {
-  if (asker == nullptr) return {};
+  if (asker == nullptr || (access == Access::kEnter && tables.lets_all_enter(directory))) return {};
   const auto row = tables.directory(directory);
   CHECK(row.has_value(), "directory {} has a name and no row", directory);
   return check_access(asker, row->attributes, EntryKind::kDirectory, access, path);
