@@ -7,11 +7,9 @@
 
 namespace dogfs::nodes {
 
-AccessFacts::AccessFacts(std::string_view host, bool secure) {
-  // A link-local IPv6 address comes with its zone: "fe80::1%eth0".
-  add("aws:sourceip", std::string(host.substr(0, host.find('%'))));
-  add("aws:securetransport", secure ? "true" : "false");
-}
+// A link-local IPv6 address comes with its zone: "fe80::1%eth0".
+AccessFacts::AccessFacts(std::string_view host, bool secure)
+    : source_ip_(host.substr(0, host.find('%'))), secure_(secure) {}
 
 AccessFacts& AccessFacts::add(std::string_view key, std::string value) {
   values_[s3::policy_key(key)].push_back(std::move(value));
@@ -49,8 +47,13 @@ AccessFacts& AccessFacts::add_encryption(
 }
 
 std::vector<std::string> AccessFacts::find(std::string_view key) const {
-  const auto found = values_.find(s3::policy_key(key));
-  return found == values_.end() ? std::vector<std::string>() : found->second;
+  const std::string name = s3::policy_key(key);
+  std::vector<std::string> out;
+  if (source_ip_ && name == "aws:sourceip") out.push_back(*source_ip_);
+  if (source_ip_ && name == "aws:securetransport") out.emplace_back(secure_ ? "true" : "false");
+  if (const auto found = values_.find(name); found != values_.end())
+    out.insert(out.end(), found->second.begin(), found->second.end());
+  return out;
 }
 
 }  // namespace dogfs::nodes

@@ -31,6 +31,9 @@ class AccessFacts {
   std::vector<std::string> find(std::string_view key) const;
 
  private:
+  // These two lie outside the map, so that the facts of most native requests allocate nothing.
+  std::optional<std::string> source_ip_;
+  bool secure_ = false;
   std::map<std::string, std::vector<std::string>, std::less<>> values_;
 };
 

@@ -51,11 +51,27 @@ std::optional<FactValues> known_fact(const AccessQuestion& question, std::string
     return question.bucket != nullptr ? FactValues{question.bucket->owner}
                                       : only_if(named, caller.id);
   if (key == "s3:versionid") return only_if(!question.version.empty(), question.version);
-  if (!key.starts_with(s3::kExistingTagKey)) return std::nullopt;
+  const bool is_acl = key == kObjectAclFact;
+  if (!is_acl && !key.starts_with(s3::kExistingTagKey)) return std::nullopt;
   if (question.object != ObjectState::kFound) return FactValues();
-  const auto tag = find_label(*question.labels, metadata::LabelKind::kTag,
-                              key.substr(s3::kExistingTagKey.size()));
-  return only_if(tag.has_value(), tag.value_or(""));
+  const auto label =
+      is_acl ? find_label(*question.labels, metadata::LabelKind::kXattr, metadata::kAclLabel)
+             : find_label(*question.labels, metadata::LabelKind::kTag,
+                          key.substr(s3::kExistingTagKey.size()));
+  return only_if(label.has_value(), label.value_or(""));
+}
+
+void note_resource_read(const AccessQuestion& question, size_t bytes) {
+  const size_t before_key = s3::kResourcePrefix.size() + question.bucket_name.size() + 1;
+  if (question.basis != nullptr && bytes > before_key)
+    question.basis->key_bytes = std::max(question.basis->key_bytes, bytes - before_key);
+}
+
+s3::Acl acl_of_found_object(const AccessQuestion& question) {
+  metadata::Labels labels;
+  for (const std::string& text : fact_of(question, kObjectAclFact))
+    set_label(labels, metadata::LabelKind::kXattr, metadata::kAclLabel, text);
+  return question.bucket->acl_of(labels);
 }
 
 s3::PolicyQuestion policy_question(const AccessQuestion& question) {
@@ -64,10 +80,8 @@ s3::PolicyQuestion policy_question(const AccessQuestion& question) {
                                   question.key.empty() ? "" : "/", question.key),
           .user = question.caller.name,
           .user_id = question.caller.id,
-          .facts = [&question](std::string_view key) {
-            auto known = known_fact(question, key);
-            return known ? *std::move(known) : question.facts.find(key);
-          }};
+          .facts = [&question](std::string_view key) { return fact_of(question, key); },
+          .resource_read = [&question](size_t bytes) { note_resource_read(question, bytes); }};
 }
 
 AccessVerdict ruled_by(Ground ground, const s3::Policy& policy, s3::Ruling ruling) {
@@ -130,12 +144,12 @@ bool grants(const AccessQuestion& question, const s3::Acl& acl,
 // The request's ACL gives nothing to anybody but the writer and the bucket's owner.
 bool asks_for_owners_only(const AccessQuestion& question) {
   bool asks = false;
-  for (const std::string& canned : question.facts.find("s3:x-amz-acl")) {
+  for (const std::string& canned : fact_of(question, "s3:x-amz-acl")) {
     if (!s3::is_owners_only_acl(canned)) return false;
     asks = true;
   }
   for (const std::string_view name : {"read", "write", "read-acp", "write-acp", "full-control"}) {
-    for (std::string grantee : question.facts.find(fmt::format("s3:x-amz-grant-{}", name))) {
+    for (std::string grantee : fact_of(question, fmt::format("s3:x-amz-grant-{}", name))) {
       std::erase(grantee, '"');
       if (grantee != "id=" + question.bucket->owner) return false;
       asks = true;
@@ -164,7 +178,7 @@ AccessVerdict ask_acls(const AccessQuestion& question) {
   if (of_object && question.object == ObjectState::kNotLookedUp)
     return {.outcome = Outcome::kNeedsObject};
   if (of_object && question.object == ObjectState::kFound) {
-    const s3::Acl acl = bucket.acl_of(*question.labels);
+    const s3::Acl acl = acl_of_found_object(question);
     if (bucket.snapshot != 0 && (acl.owner != bucket.owner || !owns(question.caller, acl.owner)))
       return {};
     if (owns(question.caller, acl.owner)) return allowed_as(Ground::kObjectOwner);
@@ -174,7 +188,7 @@ AccessVerdict ask_acls(const AccessQuestion& question) {
   if (owns(question.caller, bucket.owner)) return allowed_as(Ground::kBucketOwner);
   if (!rule.of_object && grants(question, bucket.acl, rule.permission))
     return allowed_as(Ground::kBucketAcl);
-  const bool began = question.facts.find(kInitiatorFact) == FactValues{question.caller.id};
+  const bool began = fact_of(question, kInitiatorFact) == FactValues{question.caller.id};
   const bool known =
       !question.caller.anonymous() || grants(question, bucket.acl, s3::Permission::kWrite);
   if (began && known && bucket.ownership != s3::kOwnerEnforced)
@@ -214,13 +228,21 @@ AccessVerdict decide_without_bucket(const AccessQuestion& question) {
 bool may_list_key(const AccessQuestion& question) {
   AccessFacts facts = question.facts;
   facts.add("s3:prefix", std::string(question.key));
-  return decide_in_bucket({.caller = question.caller,
-                           .facts = facts,
-                           .action = "s3:ListBucket",
-                           .bucket_name = question.bucket_name,
-                           .bucket = question.bucket,
-                           .now = question.now})
-      .allowed();
+  AccessBasis listing;
+  const bool may_list = decide_in_bucket({.caller = question.caller,
+                                          .facts = facts,
+                                          .action = "s3:ListBucket",
+                                          .bucket_name = question.bucket_name,
+                                          .bucket = question.bucket,
+                                          .now = question.now,
+                                          .basis = question.basis != nullptr ? &listing : nullptr})
+                            .allowed();
+  // The listing has the facts of the question, and the whole key as its prefix.
+  for (const AccessBasis::Fact& fact : listing.facts) {
+    (void)fact_of(question, fact.key);
+    if (fact.key == "s3:prefix") question.basis->key_bytes = question.key.size();
+  }
+  return may_list;
 }
 
 }  // namespace
@@ -229,6 +251,15 @@ void AccessQuestion::set_object(const std::optional<metadata::ObjectVersion>& fo
   const bool exists = found && !found->delete_marker;
   object = exists ? Object::kFound : Object::kMissing;
   labels = exists ? &found->labels : nullptr;
+}
+
+std::vector<std::string> fact_of(const AccessQuestion& question, std::string_view key) {
+  auto known = known_fact(question, key);
+  FactValues values = known ? *std::move(known) : question.facts.find(key);
+  AccessBasis* const basis = question.basis;
+  if (basis != nullptr && std::ranges::count(basis->facts, key, &AccessBasis::Fact::key) == 0)
+    basis->facts.push_back({std::string(key), values});
+  return values;
 }
 
 std::string_view effective_action(const AccessQuestion& question) {
@@ -245,7 +276,7 @@ AccessVerdict decide_access(const AccessQuestion& question) {
   if (question.bucket == nullptr) return decide_without_bucket(question);
   AccessVerdict verdict = decide_in_bucket(question);
   const bool may_be_missing =
-      s3::acl_rule(question.action).of_object &&
+      !question.assumes_object && s3::acl_rule(question.action).of_object &&
       (question.object == ObjectState::kNotLookedUp || question.object == ObjectState::kMissing);
   if (!may_be_missing || verdict.outcome == Outcome::kNeedsObject ||
       verdict.ruling.judgement == Judgement::kDenied)

@@ -17,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "nodes/access/access_facts.h"
 #include "nodes/access/bucket.h"
@@ -27,6 +28,18 @@ namespace dogfs::nodes {
 // A fact that no policy can name: the id of the user who began the request's multipart upload. That
 // user may list its parts and abort it, unless the bucket has ACLs disabled.
 inline constexpr std::string_view kInitiatorFact = "dogfs:initiator";
+// Likewise: the ACL label of the object.
+inline constexpr std::string_view kObjectAclFact = "dogfs:acl";
+
+// The parts of a question's key, time, facts and labels that a decision has read.
+struct AccessBasis {
+  struct Fact {
+    std::string key;
+    std::vector<std::string> values;
+  };
+  size_t key_bytes = 0;  // the first bytes; not less than the key's size if its end mattered
+  std::vector<Fact> facts;
+};
 
 // A view: everything that it refers to outlives it.
 struct AccessQuestion {
@@ -47,6 +60,9 @@ struct AccessQuestion {
   Object object = Object::kNotLookedUp;
   const metadata::Labels* labels = nullptr;  // of an object that was found
   int64_t now = 0;                           // seconds since 1970
+  // With kNotLookedUp: the verdict is to hold only if the object exists.
+  bool assumes_object = false;
+  AccessBasis* basis = nullptr;  // if set, the decision fills it
 
   // Sets `object` and `labels` from a lookup.
   void set_object(const std::optional<metadata::ObjectVersion>& found);
@@ -81,6 +97,9 @@ struct AccessVerdict {
 };
 
 AccessVerdict decide_access(const AccessQuestion& question);
+// The values of a condition key, which are noted in the question's basis. The decision reads the
+// time, the facts and the labels in no other way. `key`: as of s3::policy_key().
+std::vector<std::string> fact_of(const AccessQuestion& question, std::string_view key);
 // The action that counts: the action for versions if the question names a version.
 std::string_view effective_action(const AccessQuestion& question);
 // The decision takes this condition key from the question, and ignores its value in the facts.

@@ -34,11 +34,18 @@ Match match_caller(const PolicyStatement& statement, const PolicyQuestion& quest
   return std::min(principals, match_element(statement.actions, action, evaluation));
 }
 
+Match match_resource(const PolicyStatement& statement, const PolicyQuestion& question,
+                     PolicyEvaluation& evaluation) {
+  evaluation.take_bytes_read();  // of other texts
+  const Match out = match_element(statement.resources, question.resource, evaluation);
+  if (question.resource_read) question.resource_read(evaluation.take_bytes_read());
+  return out;
+}
+
 Match match_statement(const PolicyStatement& statement, const PolicyQuestion& question,
                       std::string_view action, PolicyEvaluation& evaluation) {
   Match out = match_caller(statement, question, action, evaluation);
-  if (out != Match::kNo)
-    out = std::min(out, match_element(statement.resources, question.resource, evaluation));
+  if (out != Match::kNo) out = std::min(out, match_resource(statement, question, evaluation));
   for (const PolicyCondition& condition : statement.conditions)
     if (out != Match::kNo) out = std::min(out, condition.holds(evaluation));
   return statement.incomplete ? std::min(out, Match::kUnknown) : out;

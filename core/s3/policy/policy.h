@@ -9,6 +9,7 @@
 //                   "Action": "s3:GetObject", "Resource": "arn:aws:s3:::photos/*"}]}
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -28,6 +29,8 @@ struct PolicyQuestion {
   std::string user;      // the caller's name; empty: anonymous
   std::string user_id;   // as in grants
   PolicyFacts facts;
+  // If set, it hears how much of `resource` a ruling has read (PolicyEvaluation::note_read).
+  std::function<void(size_t bytes)> resource_read = {};
 };
 
 enum class Judgement : uint8_t { kSilent, kAllowed, kDenied };

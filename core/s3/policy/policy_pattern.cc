@@ -41,9 +41,13 @@ Match match_symbols(const std::u16string& pattern, std::string_view text,
       star = ++p;
       star_end = t;
       if (p == pattern.size()) return Match::kYes;
-    } else if (p < pattern.size() && pattern[p] == kAnyCharacter) {
+      continue;
+    }
+    evaluation.note_read(t + 1);
+    if (p < pattern.size() && pattern[p] == kAnyCharacter) {
       ++p;
       t += width_at(text, t);
+      evaluation.note_read(t + 1);
     } else if (p < pattern.size() && pattern[p] == symbol_of(text[t])) {
       ++p;
       ++t;
@@ -52,12 +56,14 @@ Match match_symbols(const std::u16string& pattern, std::string_view text,
       t = star_end + 1;
       if (pattern[p] < kAnyText)
         t = std::min(text.find(static_cast<char>(pattern[p]), t), text.size());
+      evaluation.note_read(t + 1);
       if (!evaluation.spend((t - star_end) / kBulkBytesPerStep)) return Match::kUnknown;
       star_end = t;
     } else {
       return Match::kNo;
     }
   }
+  evaluation.note_read(text.size());
   return match_if(pattern.find_first_not_of(kAnyText, p) == pattern.npos);
 }
 
@@ -158,6 +164,7 @@ Match PolicyPattern::matches(std::string_view text, PolicyEvaluation& evaluation
   Symbols symbols;
   if (const Match expanded = expand(evaluation, symbols); expanded != Match::kYes) return expanded;
   if (kind_ != Kind::kAnyCase) return match_symbols(symbols, text, evaluation);
+  evaluation.note_read(text.size());
   return match_if(std::ranges::equal(symbols, text, {}, lower_symbol,
                                      [](char c) { return lower_symbol(symbol_of(c)); }));
 }

@@ -3,11 +3,13 @@
 // "arn:aws:s3:::home/${aws:username}/*". The value of a variable is literal, whatever characters it
 // has. A plain value.
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/s3/error.h"
@@ -38,9 +40,16 @@ class PolicyEvaluation {
   // Nothing: the steps ran out.
   std::optional<std::vector<std::string>> values(std::string_view key);
 
+  // A match has read so many first bytes of its text. Unless they are the whole text, each longer
+  // text with these bytes gets the same result in the same steps.
+  void note_read(size_t bytes) { bytes_read_ = std::max(bytes_read_, bytes); }
+  // The most since the last call.
+  size_t take_bytes_read() { return std::exchange(bytes_read_, 0); }
+
  private:
   const PolicyFacts& facts_;
   size_t steps_left_ = kPolicyStepsMax;
+  size_t bytes_read_ = 0;
 };
 
 class PolicyPattern {

@@ -57,6 +57,9 @@ void UserDirectory::applied(const metadata::Operation& operation) {
 
 void UserDirectory::changed(std::string_view path) {
   if (!path.starts_with(kUsersHome) || MUTANT("M222")) return;
+  // Mutants M5305 and M5306: a user's verdicts outlive the change of a policy, or of a group.
+  if (path.contains(kPolicyKind) && MUTANT("M5305")) return;
+  if (path.contains(kGroupKind) && MUTANT("M5306")) return;
   users_.clear();
   const std::string keys = fmt::format("{}/{}/", kUsersHome, kKeyKind);
   if (path.starts_with(keys)) changed_keys_.emplace(path.substr(keys.size()));

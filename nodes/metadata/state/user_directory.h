@@ -11,6 +11,7 @@
 #include "core/namespace/state_machine.h"
 #include "core/trust/client_key.h"
 #include "nodes/access/caller.h"
+#include "nodes/access/verdict_cache.h"
 
 namespace dogfs::nodes::rights {
 
@@ -19,6 +20,7 @@ struct KnownUser {
   Caller caller;
   metadata::Asker asker;
   std::optional<int64_t> expires = {};  // of the access key, in seconds since 1970
+  mutable VerdictCache verdicts = {};   // of `caller`
 };
 
 // Whether kDisabledListPath names the caller's user or key. Only the root group has that file.

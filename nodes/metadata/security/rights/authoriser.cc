@@ -63,8 +63,9 @@ Result<Subject> Authoriser::place(std::string_view path) {
   const std::string_view name = top_name(counted);
   if (!metadata::may_be_bucket(name) && !MUTANT("M224"))
     return origin ? no_such_entry(path) : no_key(path);
-  const std::string home = fmt::format("/{}", name);
-  const auto found = look(home);
+  const std::string_view home = std::string_view(counted).substr(0, 1 + name.size());
+  const auto found =
+      clearance_ != nullptr ? look(home) : tables().dentry(metadata::kRootDirectory, name);
   if (!found || found->kind != EntryKind::kDirectory || origin.value_or(found->id) != found->id)
     return no_such_entry(origin ? path : home);
   BucketPointer bucket = bucket_at(found->id, name);
@@ -100,6 +101,10 @@ BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
 Result<Subject> Authoriser::file(std::string_view path) {
   if (path.rfind('/') == 0) return no_key(path);
   TRY(subject, place(path));
+  if (const auto plain = metadata::plain_key_of(subject.key)) {
+    subject.key.erase(0, subject.key.size() - plain->size());
+    return subject;
+  }
   unmask_part(subject.key);
   auto object = metadata::key_of_path(subject.key);
   if (!object) return no_key(path);
@@ -181,37 +186,51 @@ Result<void> Authoriser::require(std::string_view action, Subject& subject) {
   return require(action, subject, facts_);
 }
 
+AccessQuestion Authoriser::question_about(std::string_view action, const Subject& subject,
+                                          const AccessFacts& facts) const {
+  return {.caller = user().caller,
+          .facts = facts,
+          .action = action,
+          .bucket_name = subject.bucket->name,
+          .bucket = subject.bucket.get(),
+          .key = subject.key,
+          .version = subject.version,
+          .object = subject.object,
+          .labels = &subject.attributes.labels,
+          .now = now()};
+}
+
+bool Authoriser::allows_if_present(std::string_view action, const Subject& file) const {
+  if (file.object != AccessQuestion::Object::kNotLookedUp) return false;
+  AccessQuestion question = question_about(action, file, facts_);
+  question.assumes_object = true;
+  return user().verdicts.decide(question, file.bucket) == AccessVerdict::Outcome::kAllowed;
+}
+
 Result<void> Authoriser::require(std::string_view action, Subject& subject,
                                  const AccessFacts& facts) {
-  AccessQuestion question{.caller = user().caller,
-                          .facts = facts,
-                          .action = action,
-                          .bucket_name = subject.bucket->name,
-                          .bucket = subject.bucket.get(),
-                          .key = subject.key,
-                          .version = subject.version,
-                          .object = subject.object,
-                          .labels = &subject.attributes.labels,
-                          .now = now()};
+  using enum AccessVerdict::Outcome;
+  AccessQuestion question = question_about(action, subject, facts);
+  const auto decide = [&] { return user().verdicts.decide(question, subject.bucket); };
   drop_old_grants(tables(), subject);
-  AccessVerdict verdict = decide_access(question);
-  if (verdict.outcome == AccessVerdict::Outcome::kNeedsObject) {
+  AccessVerdict::Outcome outcome = decide();
+  if (outcome == kNeedsObject) {
     look_up(subject);
     drop_old_grants(tables(), subject);
     question.object = subject.object;
-    verdict = decide_access(question);
+    outcome = decide();
   }
   // A tag of then may deny a read of a tree snapshot, and allows none.
   metadata::Labels untagged;
-  if (verdict.allowed() && tables().shown_snapshot() != nullptr) {
+  if (outcome == kAllowed && tables().shown_snapshot() != nullptr) {
     untagged = subject.attributes.labels;
     std::erase_if(untagged,
                   [](const auto& label) { return label.kind == metadata::LabelKind::kTag; });
     question.labels = &untagged;
-    verdict = decide_access(question);
+    outcome = decide();
   }
-  if (verdict.allowed()) return {};
-  if (verdict.outcome == AccessVerdict::Outcome::kMissing) return no_such_entry(subject.path);
+  if (outcome == kAllowed) return {};
+  if (outcome == kMissing) return no_such_entry(subject.path);
   return refusal(effective_action(question), subject.path);
 }
 
@@ -225,26 +244,26 @@ Result<void> Authoriser::require_own(std::string_view action, std::string_view b
   return refusal(action, fmt::format("/{}", bucket));
 }
 
-bool Authoriser::lists(const Bucket& bucket, std::string prefix) const {
+bool Authoriser::lists(const BucketPointer& bucket, std::string prefix) const {
   AccessFacts facts = facts_;
   facts.add("s3:prefix", std::move(prefix)).add("s3:delimiter", "/");
-  return decide_access({.caller = user().caller,
-                        .facts = facts,
-                        .action = "s3:ListBucket",
-                        .bucket_name = bucket.name,
-                        .bucket = &bucket,
-                        .now = now()})
-      .allowed();
+  const AccessQuestion question{.caller = user().caller,
+                                .facts = facts,
+                                .action = "s3:ListBucket",
+                                .bucket_name = bucket->name,
+                                .bucket = bucket.get(),
+                                .now = now()};
+  return user().verdicts.decide(question, bucket) == AccessVerdict::Outcome::kAllowed;
 }
 
 Result<void> Authoriser::require_listing(const Subject& directory) const {
-  if (lists(*directory.bucket, directory.key)) return {};
+  if (lists(directory.bucket, directory.key)) return {};
   return refusal("s3:ListBucket", directory.path);
 }
 
 bool Authoriser::may_see(const Subject& file) const {
-  return lists(*file.bucket, file.key.substr(0, file.key.rfind('/') + 1)) ||
-         lists(*file.bucket, file.key);
+  return lists(file.bucket, file.key.substr(0, file.key.rfind('/') + 1)) ||
+         lists(file.bucket, file.key);
 }
 
 std::string Authoriser::acl_of_new_object(const Bucket& bucket) const {

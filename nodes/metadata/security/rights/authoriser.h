@@ -79,6 +79,8 @@ class Authoriser {
   // kDenied; kNotFound for a missing file, if the user may learn that.
   Result<void> require(std::string_view action, Subject& subject);
   Result<void> require(std::string_view action, Subject& subject, const AccessFacts& facts);
+  // True: the action is allowed if the file exists. False says nothing. It looks nothing up.
+  bool allows_if_present(std::string_view action, const Subject& file) const;
   // For actions that only the user's own policies decide, without a bucket's settings.
   Result<void> require_own(std::string_view action, std::string_view bucket) const;
   Result<void> require_listing(const Subject& directory) const;
@@ -93,7 +95,9 @@ class Authoriser {
   // Finds the bucket. `key` gets the path to authorise: for a trash entry, its original path.
   Result<Subject> place(std::string_view path);
   BucketPointer bucket_at(InodeId directory, std::string_view name);
-  bool lists(const Bucket& bucket, std::string prefix) const;
+  AccessQuestion question_about(std::string_view action, const Subject& subject,
+                                const AccessFacts& facts) const;
+  bool lists(const BucketPointer& bucket, std::string prefix) const;
   std::unexpected<Error> refusal(std::string_view action, std::string_view path) const;
 
   const Parts parts_;

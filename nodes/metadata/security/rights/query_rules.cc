@@ -151,15 +151,26 @@ QueryResponse answer_to(Authoriser& authoriser, metadata::ListQuery query, const
   }
 }
 
+// A reader that gets all bytes with the answer never asks by handle, and needs no ticket.
+bool ends_the_read(const metadata::LocateQuery& query, const metadata::FileLocation& location) {
+  return !query.path.empty() && query.reading == metadata::Reading::kPlain &&
+         location.content.size() == location.length && location.contents == 0 &&
+         location.blocks.empty() && !location.in_pieces && !location.plain_length;
+}
+
 QueryResponse answer_to(Authoriser& authoriser, const metadata::LocateQuery& query,
                         const Answerer& answer) {
   TRY(file, query.path.empty() ? authoriser.opened_file(query.file, query.opening)
                                : authoriser.file(query.path));
-  if (!MUTANT("M233")) TRY_VOID(authoriser.require("s3:GetObject", file));
+  const bool assumes_file = authoriser.allows_if_present("s3:GetObject", file);
+  if (!assumes_file && !MUTANT("M233")) TRY_VOID(authoriser.require("s3:GetObject", file));
   auto found = answer();
+  // Only a user who may list the key learns that the file is missing.
+  if (!found && assumes_file) TRY_VOID(authoriser.require("s3:GetObject", file));
   if (!found) return found;
   auto& location = std::get<metadata::FileLocation>(*found);
-  location.opening = authoriser.opening_of(location.file, std::move(file.path));
+  if (!ends_the_read(query, location))
+    location.opening = authoriser.opening_of(location.file, std::move(file.path));
   return found;
 }
 

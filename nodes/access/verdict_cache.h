@@ -1,0 +1,51 @@
+#pragma once
+// VerdictCache: the outcomes of the access decision for one Caller, whose value never changes. The
+// cache lies beside that value and ends with it. One thread.
+//
+// Nobody invalidates an entry. The decision is pure and reports the inputs that it has read, and an
+// entry serves only a question with the same inputs: the same Bucket value, the same beginning of
+// the key, and the same values of each condition key. So the outcome is always that of
+// decide_access(), and one entry serves all files that the policies treat alike.
+
+#include <cstddef>
+#include <list>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "nodes/access/decision.h"
+
+namespace dogfs::nodes {
+
+class VerdictCache {
+ public:
+  static constexpr size_t kEntriesMax = 64;       // the least recently used entry goes
+  static constexpr size_t kEntryBytesMax = 1024;  // of the key and the facts of an entry
+  // Of the entries that differ only in their facts. They bound the work of a miss.
+  static constexpr size_t kVariantsMax = 4;
+
+  // `bucket` is the question's bucket, and is not null.
+  AccessVerdict::Outcome decide(const AccessQuestion& question, const BucketPointer& bucket);
+  size_t size() const { return entries_.size(); }
+
+ private:
+  struct Entry {
+    std::weak_ptr<const Bucket> bucket;  // no other bucket gets this identity meanwhile
+    std::string action;
+    AccessQuestion::Object object;
+    bool assumes_object;
+    bool has_key;
+    std::string key_prefix;  // the entry serves the longer keys that begin with it
+    std::vector<AccessBasis::Fact> facts;
+    AccessVerdict::Outcome outcome;
+
+    bool covers(const AccessQuestion& question, const BucketPointer& asked_bucket) const;
+    bool has_facts_of(const AccessQuestion& question) const;
+  };
+
+  AccessVerdict::Outcome decide_anew(AccessQuestion question, const BucketPointer& bucket);
+
+  std::list<Entry> entries_;  // the most recently used entry first
+};
+
+}  // namespace dogfs::nodes
