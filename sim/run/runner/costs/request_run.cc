@@ -10,6 +10,7 @@
 #include "core/base/thread_work.h"
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/metadata/metadata_node.h"
+#include "sim/run/cluster/keyring.h"
 #include "sim/run/runner/costs/single_requests.h"
 #include "sim/run/runner/drills/drill_stage.h"
 #include "sim/world/host.h"
@@ -29,8 +30,10 @@ enum WorkingPart : uint8_t { kClientPart, kMetadataPart, kChunkPart };
 using WorkByPart = std::array<Costs, kWorkingParts.size()>;
 
 // With the product's own sizes.
-ClusterShape request_cluster() {
+ClusterShape request_cluster(bool as_user) {
   ClusterShape shape;
+  if (as_user) shape.security = Security::kRequired;
+  shape.users = as_user;
   shape.block_bytes = limits::kBlockBytesDefault;
   shape.cell_bytes = limits::kCellBytesDefault;
   shape.pack = true;
@@ -46,13 +49,17 @@ Cluster::Tuning without_surveys() {
 
 class RequestRun {
  public:
-  RequestRun() : stage_(kRequestSeed, request_cluster(), true, options_, without_surveys()) {
+  explicit RequestRun(bool as_user)
+      : stage_(kRequestSeed, request_cluster(as_user), true, options_, without_surveys()) {
     for (const Host* host : stage_.cluster().metadata()) parts_[host->id()] = kMetadataPart;
     for (Host* host : stage_.cluster().chunk()) {
       parts_[host->id()] = kChunkPart;
       host->disk_model().set_cache_misses(0);
     }
     parts_[stage_.world().host("operator").id()] = kClientPart;
+    if (as_user)
+      stage_.cluster().keyring().assign(stage_.world().host("operator"),
+                                        Keyring::credentials_of(Keyring::kWorker));
     stage_.world().on_event([this](uint32_t host) { note_event(host); });
   }
 
@@ -84,8 +91,10 @@ class RequestRun {
 
   Task<Result<void>> count_all(Desk desk) {
     SingleRequests requests(desk.client);
-    CO_TRY_VOID(co_await requests.prepare());
-    for (const SingleRequests::Kind& kind : SingleRequests::kinds()) {
+    const bool as_user = stage_.cluster().shape().users;
+    CO_TRY_VOID(co_await (as_user ? requests.prepare_for_user() : requests.prepare()));
+    for (const SingleRequests::Kind& kind :
+         as_user ? SingleRequests::user_kinds() : SingleRequests::kinds()) {
       CO_TRY_VOID(co_await requests.repeat(kind));  // connections and shard files are opened
       co_await desk.env.sleep(kIdleFor);
       work_ = {};
@@ -133,6 +142,11 @@ class RequestRun {
 
 }  // namespace
 
-Result<std::vector<RequestRow>> count_request_work() { return RequestRun().run(); }
+Result<std::vector<RequestRow>> count_request_work() {
+  TRY(rows, RequestRun(false).run());
+  TRY(of_user, RequestRun(true).run());
+  rows.insert(rows.end(), of_user.begin(), of_user.end());
+  return rows;
+}
 
 }  // namespace dogfs::sim

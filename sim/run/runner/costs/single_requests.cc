@@ -30,6 +30,9 @@ constexpr std::array<SingleRequests::Kind, 11> kRequestKinds{{
     {"encrypted-get", RequestAct::kGet, "/encrypted/large", kLargeFileBytes, 1, kLargeMebibytes},
 }};
 
+constexpr SingleRequests::Kind kUserGet{"user-get-4k", RequestAct::kGetEach, "/opened/inline-",
+                                        kInlineFileBytes};
+
 // These two copy nothing.
 class SlicingSource final : public nodes::ByteSource {
  public:
@@ -57,6 +60,8 @@ struct CountingSink final : nodes::ByteSink {
 
 std::span<const SingleRequests::Kind> SingleRequests::kinds() { return kRequestKinds; }
 
+std::span<const SingleRequests::Kind> SingleRequests::user_kinds() { return {&kUserGet, 1}; }
+
 Task<Result<void>> SingleRequests::put(std::string path, uint64_t bytes) {
   SlicingSource source(zeros_.slice(0, bytes));
   CO_TRY_VOID(co_await client_.put(std::move(path), source, {.size = bytes}));
@@ -78,6 +83,14 @@ Task<Result<void>> SingleRequests::prepare() {
   co_return Result<void>();
 }
 
+Task<Result<void>> SingleRequests::prepare_for_user() {
+  zeros_ = MutableBuffer::zeroed(kUserGet.bytes).freeze();
+  CO_TRY_VOID(co_await client_.make_directory("/opened", true, {}));
+  for (uint32_t i = 0; i < kUserGet.times; ++i)
+    CO_TRY_VOID(co_await put(std::string(kUserGet.path) + std::to_string(i), kUserGet.bytes));
+  co_return Result<void>();
+}
+
 Task<Result<void>> SingleRequests::repeat(Kind kind) {
   const std::string path(kind.path);
   for (uint32_t i = 0; i < kind.times; ++i) {
@@ -85,6 +98,8 @@ Task<Result<void>> SingleRequests::repeat(Kind kind) {
     CountingSink sink;
     if (kind.act == Act::kStat) CO_TRY_VOID(co_await client_.stat(path));
     if (kind.act == Act::kGet) CO_TRY_VOID(co_await client_.get(path, sink, {}));
+    if (kind.act == Act::kGetEach)
+      CO_TRY_VOID(co_await client_.get(path + std::to_string(i), sink, {}));
     if (kind.act == Act::kRange)
       CO_TRY_VOID(co_await client_.get(path, sink, {.offset = offset, .length = kind.bytes}));
     if (kind.act == Act::kOpenRange) CO_TRY_VOID(co_await open_->read(offset, kind.bytes, sink));

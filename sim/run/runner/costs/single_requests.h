@@ -18,20 +18,23 @@ namespace dogfs::sim {
 
 class SingleRequests {
  public:
-  enum class Act : uint8_t { kStat, kGet, kRange, kOpenRange, kPut };
+  enum class Act : uint8_t { kStat, kGet, kGetEach, kRange, kOpenRange, kPut };
   struct Kind {
     std::string_view name;
     Act act;
-    std::string_view path;  // of a put: the beginning of new names
+    std::string_view path;  // of kPut and kGetEach: the beginning of the names
     uint64_t bytes = 0;
     uint32_t times = 100;
     uint32_t mebibytes = 1;  // a large transfer is counted for each MiB
   };
   static std::span<const Kind> kinds();
+  // Those of a user in a secure cluster.
+  static std::span<const Kind> user_kinds();
 
   explicit SingleRequests(nodes::Client& client) : client_(client) {}
 
   Task<Result<void>> prepare();
+  Task<Result<void>> prepare_for_user();
   // One request after the other, as often as the kind says.
   Task<Result<void>> repeat(Kind kind);
 

@@ -9,15 +9,6 @@
 namespace dogfs::sim {
 namespace {
 
-// Each as often as its weight says.
-std::vector<Attempt> all_attempts() {
-  std::vector<Attempt> all;
-  for (const auto& kind : {certificate_attempts(), impostor_attempts(), token_attempts(),
-                           user_attempts(), relay_attempts(), capability_attempts()})
-    for (const Attempt& attempt : kind) all.insert(all.end(), attempt.weight, attempt);
-  return all;
-}
-
 Task<Result<void>> reach_handler(rpc::Client& rpc, Address server, rpc::Method method) {
   const auto reply = co_await rpc.call(std::move(server), method, Buffer(), Intruder::kCallLimit);
   constexpr Code kNotReached[] = {Code::kDenied, Code::kUnavailable, Code::kUnknown,
@@ -29,6 +20,14 @@ Task<Result<void>> reach_handler(rpc::Client& rpc, Address server, rpc::Method m
 
 }  // namespace
 
+std::vector<Attempt> intrusions() {
+  std::vector<Attempt> all;
+  for (const auto& kind : {certificate_attempts(), impostor_attempts(), token_attempts(),
+                           user_attempts(), relay_attempts(), capability_attempts()})
+    all.insert(all.end(), kind.begin(), kind.end());
+  return all;
+}
+
 Intruder::Intruder(Env& env, const Host& host, Scene& scene)
     : env_(env),
       host_(host),
@@ -38,17 +37,18 @@ Intruder::Intruder(Env& env, const Host& host, Scene& scene)
                 scene.cluster.client_options().cluster, 2 * kCallLimit),
       group_(env, scene.cluster.metadata_addresses(), scene.cluster.client_options().cluster) {}
 
-Task<> Intruder::run(Duration pause, const bool* stop) {
+Task<> Intruder::run(std::vector<Attempt> attempts, Duration pause, const bool* stop) {
   co_await nursery(env_, [&](Nursery& children) {
     children.spawn(root_.run());
     children.spawn(security_.run());
     children.spawn(group_.run());
-    return make_attempts(pause, stop);
+    return make_attempts(attempts, pause, stop);
   });
 }
 
-Task<> Intruder::make_attempts(Duration pause, const bool* stop) {
-  const std::vector<Attempt> attempts = all_attempts();
+Task<> Intruder::make_attempts(std::vector<Attempt> kinds, Duration pause, const bool* stop) {
+  std::vector<Attempt> attempts;
+  for (const Attempt& kind : kinds) attempts.insert(attempts.end(), kind.weight, kind);
   for (; !*stop; co_await env_.sleep(pause * random().below(201) / 100)) {
     if (scene_.cluster.keyring().history().required_since == 0) continue;
     const Attempt& attempt = attempts[random().below(attempts.size())];

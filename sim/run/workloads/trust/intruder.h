@@ -31,6 +31,10 @@ std::vector<Attempt> token_attempts();
 std::vector<Attempt> user_attempts();
 std::vector<Attempt> relay_attempts();
 std::vector<Attempt> capability_attempts();
+// All of those.
+std::vector<Attempt> intrusions();
+// They wait for clocks, so they get a process of their own.
+std::vector<Attempt> revocation_attempts();
 
 // What the intruders of a run know.
 struct Scene {
@@ -50,7 +54,7 @@ class Intruder {
 
   Intruder(Env& env, const Host& host, Scene& scene);
   // Until `*stop`, with pauses up to twice as long.
-  Task<> run(Duration pause, const bool* stop);
+  Task<> run(std::vector<Attempt> attempts, Duration pause, const bool* stop);
 
   Env& env() { return env_; }
   const Host& host() const { return host_; }
@@ -98,7 +102,7 @@ class Intruder {
   }
 
  private:
-  Task<> make_attempts(Duration pause, const bool* stop);
+  Task<> make_attempts(std::vector<Attempt> kinds, Duration pause, const bool* stop);
   Instant now() const;
   void record(Trial trial, const Error* error);
 

@@ -15,6 +15,8 @@ namespace {
 
 // One may wait for seconds in a long attempt.
 constexpr int kIntruders = 2;
+// A further intruder, the last, revokes rights.
+constexpr Duration kRevokeEvery = 1s;
 
 }  // namespace
 
@@ -31,7 +33,7 @@ TrustLoad::TrustLoad(World& world, Cluster& cluster, Violations& violations,
     root_keys_ =
         std::make_unique<RootKeyLoad>(world, cluster, guarding.change_every, guarding.key_makers);
   if (!cluster.keyring().secure() || guarding.intrude_every == 0s) return;
-  for (int i = 1; i <= kIntruders; ++i) {
+  for (int i = 1; i <= kIntruders + 1; ++i) {
     Host& host = world.add_host(fmt::format("intruder-{}", i), {});
     host.set_main([this, &host](Env& env) { return intrude(env, host); });
     intruders_.push_back(&host);
@@ -91,7 +93,10 @@ std::optional<Violation> TrustLoad::unsettled() const {
 
 Task<> TrustLoad::intrude(Env& env, Host& host) {
   Intruder intruder(env, host, *scene_);
-  co_await intruder.run(guarding_.intrude_every, &stopping_);
+  if (&host == intruders_.back())
+    co_await intruder.run(revocation_attempts(), kRevokeEvery, &stopping_);
+  else
+    co_await intruder.run(intrusions(), guarding_.intrude_every, &stopping_);
   --running_;
 }
 
@@ -113,6 +118,8 @@ constexpr Floor kTrustFloors[] = {
     {"denied.user_without_right", 3'000},
     {"denied.ended_user", 180},
     {"denied.withdrawn_right", 200},
+    {"denied.used_right", 600},
+    {"denied.expired_right", 60},
     {"denied.overtaken_decision", 200},
     {"denied.foreign_session", 160},
     {"denied.chunk_server_as_client", 500},
