@@ -62,6 +62,8 @@ inline constexpr size_t kOpenShardTableBytesMax = 8 * kMiB;
 // Reads up to this length share a frame with others to the same server; so many of them.
 inline constexpr size_t kSharedReadBytesMax = 32 * kKiB;
 inline constexpr size_t kReadsPerFrameMax = 16;
+// A shorter read is copied and verified by its server, which takes fewer system calls.
+inline constexpr size_t kStoredReadBytesMin = 128 * kKiB;
 inline constexpr size_t kShardReadBytesMax = 4 * kMiB;
 static_assert(kCellBytesMax <= kShardReadBytesMax);
 

@@ -86,6 +86,13 @@ class DiskGuard::GuardedFile final : public File {
   std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override {
     return guard_.given_up_ ? std::nullopt : file_->read_at_once(offset, length);
   }
+  bool can_send(uint64_t offset, size_t length) override {
+    return !guard_.given_up_ && file_->can_send(offset, length);
+  }
+  std::optional<size_t> send_at_once(Socket& socket, std::span<const asio::const_buffer> head,
+                                     uint64_t offset, size_t length) override {
+    return guard_.given_up_ ? std::nullopt : file_->send_at_once(socket, head, offset, length);
+  }
   Task<Result<void>> write(uint64_t offset, Buffer bytes) override {
     return guard_.guarded(Kind::kMayFail, file_->write(offset, std::move(bytes)));
   }

@@ -84,6 +84,22 @@ std::optional<CheckedBytes> OpenShard::read_at_once(ec::ByteRange range) {
   return checked ? std::optional(*std::move(checked)) : std::nullopt;
 }
 
+StoredRange OpenShard::stored(ec::ByteRange range) const {
+  const auto around = units_around(range);
+  if (!around || range.empty() || around->length != range.length) return {};
+  if (!file_->can_send(range.offset, range.length)) return {};
+  const ChecksumUnits units = facts_.units();
+  const uint64_t last = units.at(range.end() - 1);
+  uint32_t crc = 0;
+  for (uint64_t unit = units.at(range.offset); unit <= last; ++unit)
+    crc = extend_by_unit(crc, {cluster_, facts_.name}, units.range(unit), checksums_[unit]);
+  // Mutant M5001: the checksum is that of the bytes as they are now.
+  if (MUTANT("M5001"))
+    if (const auto bytes = file_->read_at_once(range.offset, range.length))
+      crc = crc32c(bytes->view());
+  return {file_, range.offset, static_cast<uint32_t>(range.length), crc};
+}
+
 Result<ec::ByteRange> OpenShard::units_around(ec::ByteRange range) const {
   const auto [offset, length] = range;
   if (length > limits::kShardReadBytesMax)

@@ -11,6 +11,7 @@
 #include "core/chunk/shard_file.h"
 #include "core/env/disk.h"
 #include "core/env/env.h"
+#include "core/env/stored_range.h"
 
 namespace dogfs::chunk {
 
@@ -33,6 +34,9 @@ class OpenShard {
                                          size_t length);
   // The same without waiting. Nothing: the bytes are not in memory, or read() gives an error.
   std::optional<CheckedBytes> read_at_once(ec::ByteRange range);
+  // The range unread, with a checksum from the table, for a reader that verifies it. Empty unless
+  // the range consists of whole units and the file can send it.
+  StoredRange stored(ec::ByteRange range) const;
 
  private:
   OpenShard(std::unique_ptr<File> file, ClusterId cluster, ShardFacts facts,
@@ -47,7 +51,7 @@ class OpenShard {
   Result<std::optional<uint32_t>> verify(ec::ByteRange range, uint64_t offset,
                                          ByteView bytes) const;
 
-  std::unique_ptr<File> file_;
+  std::shared_ptr<File> file_;  // the only owner
   ClusterId cluster_;
   ShardFacts facts_;
   std::vector<uint32_t> checksums_;

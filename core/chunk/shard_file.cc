@@ -74,6 +74,13 @@ uint32_t cell_checksum(const ShardIdentity& identity, uint64_t offset, uint32_t 
   return crc32c_combine(identity_checksum(identity).add(offset).value(), crc, length);
 }
 
+// A CRC is linear, so one shift both removes the identity and appends the unit.
+uint32_t extend_by_unit(uint32_t crc, const ShardIdentity& identity, ec::ByteRange unit,
+                        uint32_t checksum) {
+  return crc32c_combine(crc ^ identity_checksum(identity).add(unit.offset).value(), checksum,
+                        unit.length);
+}
+
 uint32_t add_units(const ShardIdentity& identity, uint64_t offset, ByteView cell,
                    const std::vector<uint32_t>& pieces, std::vector<uint32_t>& table) {
   if (cell.size() <= kChecksumPieceBytes && pieces.empty())

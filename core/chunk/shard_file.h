@@ -93,6 +93,11 @@ uint32_t cell_checksum(const ShardIdentity& identity, uint64_t offset, ByteView 
 uint32_t cell_checksum(const ShardIdentity& identity, uint64_t offset, uint32_t crc,
                        uint64_t length);
 
+// The plain CRC32C of bytes that end with a unit, from that of the bytes before the unit and the
+// unit's checksum in the table.
+uint32_t extend_by_unit(uint32_t crc, const ShardIdentity& identity, ec::ByteRange unit,
+                        uint32_t checksum);
+
 // The checksums of the units of one cell, which begins at `offset`, go to `table`; gives that of
 // the cell. With the checksums of its pieces, if they are known, its bytes are not read again.
 uint32_t add_units(const ShardIdentity& identity, uint64_t offset, ByteView cell,

@@ -14,15 +14,20 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <boost/asio/buffer.hpp>
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
 #include "core/env/task.h"
 
 namespace dogfs {
+
+class Socket;
 
 enum class OpenMode {
   kRead,    // must exist
@@ -51,6 +56,17 @@ class File {
   // The same without waiting, when the machine has the bytes in its memory. It may always give
   // nothing; then read() waits, or tells the error.
   virtual std::optional<Buffer> read_at_once(uint64_t /*offset*/, size_t /*length*/) {
+    return std::nullopt;
+  }
+  // Whether the machine has these bytes in its memory now, and they are worth sending from there.
+  // It may always say no.
+  virtual bool can_send(uint64_t /*offset*/, size_t /*length*/) { return false; }
+  // Socket::write_at_once() of `head` and then of these bytes, which the program does not touch.
+  // Says how many of both were taken; 0: the socket is full. It never waits for the disk, and may
+  // always refuse, as it does for TLS: then it gives nothing, and has sent nothing.
+  virtual std::optional<size_t> send_at_once(Socket& /*socket*/,
+                                             std::span<const asio::const_buffer> /*head*/,
+                                             uint64_t /*offset*/, size_t /*length*/) {
     return std::nullopt;
   }
   // All of `bytes`, or an error after which any part of them may have been written. A gap is zeros.

@@ -90,6 +90,7 @@ class Stream {
   Address peer() const { return socket_->peer(); }
   const TlsProof* proof() const { return socket_->proof(); }
   bool is_local() const { return socket_->is_local(); }
+  Socket& socket() { return *socket_; }
   // For a world that puts a socket of its own around this one.
   std::unique_ptr<Socket> release() { return std::move(socket_); }
   // Pending operations end with operation_aborted.

@@ -1,9 +1,11 @@
 #include "core/rpc/batch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/thread_work.h"
+#include "core/env/disk.h"
 
 namespace dogfs::rpc {
 namespace {
@@ -12,6 +14,10 @@ constexpr size_t kCopiedBytesMax = 4 * limits::kKiB;    // a body below this is 
 constexpr size_t kBatchBytes = 64 * limits::kKiB;       // no more frames after this
 constexpr size_t kKeptTextBytesMax = 8 * limits::kKiB;  // between batches
 constexpr size_t kBodiesPerFrame = 2;
+// Of stored bytes: a piece that is still in the processor's cache when TLS encrypts it, and a piece
+// whose write waits until a full socket has room.
+constexpr size_t kFilePieceBytes = 128 * limits::kKiB;
+constexpr size_t kWaitingPieceBytes = 4 * limits::kKiB;
 
 uint32_t ms_left(Instant deadline, Instant now) {
   if (deadline == kNever) return 0;
@@ -33,17 +39,61 @@ void Batch::add(const Outgoing& frame, Instant now) {
   FrameHeader header = frame.header;
   if (header.type != FrameType::kResponse) header.deadline_ms = ms_left(frame.deadline, now);
   header.body_crc = body_crc(frame.message.view(), frame.bulk.view(), frame.bulk_crc);
+  if (!frame.stored.empty()) {
+    CHECK(frame.message.empty() && frame.bulk.empty(), "stored bytes are the whole of a body");
+    stored_ = frame.stored;
+    header.stored = true;
+    header.body_crc = stored_.crc;
+  }
   const HeaderBytes bytes = encode_header(header);
   text_ += as_text(bytes);
   add_body(frame.message);
   add_body(frame.bulk);
   ++frames_;
-  bytes_ += bytes.size() + frame.message.size() + frame.bulk.size();
+  bytes_ += bytes.size() + frame.message.size() + frame.bulk.size() + frame.stored.length;
 }
 
 // Text may stand before each large body, and behind the last.
 bool Batch::full() const {
-  return bytes_ >= kBatchBytes || 2 * (large_.size() + kBodiesPerFrame) + 1 > unsent_.size();
+  return bytes_ >= kBatchBytes || !stored_.empty() ||
+         2 * (large_.size() + kBodiesPerFrame) + 1 > unsent_.size();
+}
+
+void Batch::count_in(Stats& stats) const {
+  stats.frames_sent += frames_;
+  stats.copied_bytes += copied_bytes_;
+  stats.stored_bytes += stored_.length;
+  stats.padded_replies += padded_ ? 1 : 0;
+}
+
+size_t Batch::stored_left() const { return std::min<size_t>(stored_.length, bytes_ - sent_); }
+
+size_t Batch::write_at_once(Stream& stream) {
+  if (!is_at_file()) return stream.write_at_once(unsent());
+  piece_ = {};  // the next piece gets the same memory
+  if (const auto file = stored_.file.lock()) {
+    const size_t left = stored_left();
+    const auto count =
+        file->send_at_once(stream.socket(), unsent(), stored_.offset + stored_.length - left, left);
+    if (count == size_t{0}) load_piece(kWaitingPieceBytes);
+    if (count) return *count;
+  }
+  load_piece(kFilePieceBytes);
+  return stream.write_at_once(unsent());
+}
+
+// The header has promised a length, and the frames behind must not wait for a disk. So zeros stand
+// in for bytes that are gone, and the receiver finds a mismatch.
+void Batch::load_piece(size_t size_max) {
+  const size_t left = stored_left();
+  const size_t size = std::min(left, size_max);
+  piece_end_ = bytes_ - left + size;
+  const auto file = stored_.file.lock();
+  auto read =
+      file ? file->read_at_once(stored_.offset + stored_.length - left, size) : std::nullopt;
+  padded_ = !read || read->size() != size;
+  if (padded_) stored_.file.reset();
+  piece_ = padded_ ? MutableBuffer::zeroed(size).freeze() : *std::move(read);
 }
 
 std::span<const asio::const_buffer> Batch::unsent() {
@@ -61,6 +111,10 @@ std::span<const asio::const_buffer> Batch::unsent() {
     from = body.text_before;
   }
   gather(text.substr(from));
+  if (sent_ < piece_end_) {
+    skipped = piece_.size() - std::min(piece_.size(), piece_end_ - sent_);
+    gather(piece_.text());
+  }
   return std::span(unsent_).first(count);
 }
 
@@ -68,7 +122,10 @@ void Batch::clear() {
   text_.clear();
   if (text_.capacity() > kKeptTextBytesMax) text_.shrink_to_fit();
   large_.clear();
-  frames_ = bytes_ = sent_ = copied_bytes_ = 0;
+  stored_ = {};
+  piece_ = {};
+  padded_ = false;
+  frames_ = bytes_ = piece_end_ = sent_ = copied_bytes_ = 0;
 }
 
 }  // namespace dogfs::rpc

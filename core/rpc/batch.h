@@ -1,7 +1,7 @@
 #pragma once
 // Batch: frames on their way into one gathered write. Headers and small bodies are copied together;
 // large ones are only referred to. Owns what it refers to. A writer keeps one Batch, and clears it
-// when all is sent.
+// when all is sent. The last frame may have stored bytes (README.md), which stay in their file.
 
 #include <array>
 #include <span>
@@ -12,6 +12,7 @@
 
 #include "core/env/network.h"
 #include "core/rpc/outbox.h"
+#include "core/rpc/types.h"
 
 namespace dogfs::rpc {
 
@@ -20,9 +21,12 @@ class Batch {
   // `now`: a request says how much of its time is left.
   void add(const Outgoing& frame, Instant now);
   bool full() const;
-  size_t frames() const { return frames_; }
-  size_t copied_bytes() const { return copied_bytes_; }  // of bodies
+  void count_in(Stats& stats) const;
 
+  // Writes without waiting, and says how many bytes. After none, unsent() has bytes to wait with.
+  size_t write_at_once(Stream& stream);
+  // Stored bytes are left, and none of them is in unsent(): only write_at_once() gets further.
+  bool is_at_file() const { return !stored_.empty() && sent_ >= piece_end_; }
   // Valid until the next call.
   std::span<const asio::const_buffer> unsent();
   void sent(size_t bytes) { sent_ += bytes; }
@@ -35,10 +39,16 @@ class Batch {
     Buffer bytes;
   };
   void add_body(const Buffer& body);
+  size_t stored_left() const;
+  void load_piece(size_t size_max);
 
   std::string text_;
   std::vector<LargeBody> large_;
   std::array<asio::const_buffer, Stream::kGatherMax> unsent_;
+  StoredRange stored_;
+  Buffer piece_;          // of the stored bytes, where the file could not send them itself
+  size_t piece_end_ = 0;  // counted as sent_ is
+  bool padded_ = false;
   size_t frames_ = 0;
   size_t bytes_ = 0;
   size_t sent_ = 0;

@@ -226,7 +226,11 @@ std::optional<Ending> Channel::receive(Frame frame) {
   PendingCall& pending = *place->second;
   pending.cost_ = frame_cost(header);
   env_.compute().acts_on(frame.message.size());
-  if (header.code == 0)
+  pending.mismatched_ = frame.mismatched;
+  if (frame.mismatched)
+    pending.finish(fail(Code::kUnknown, "the bytes from {} do not match their stored checksum",
+                        address_.to_string()));
+  else if (header.code == 0)
     pending.finish(Reply{std::move(frame.message), std::move(frame.bulk), frame.bulk_crc});
   else
     pending.finish(fail(decode_error(static_cast<Code>(header.code),

@@ -47,13 +47,15 @@ Task<std::optional<Ending>> Connection::write_now(Outgoing frame) {
 void Connection::note_sent(Batch& batch, size_t bytes) {
   batch.sent(bytes);
   stats_.bytes_sent += bytes;
-  if (!batch.is_sent()) return;
-  stats_.frames_sent += batch.frames();
-  stats_.copied_bytes += batch.copied_bytes();
+  if (batch.is_sent()) batch.count_in(stats_);
 }
 
 Task<std::optional<Ending>> Connection::send_rest(Batch& batch) {
   while (!batch.is_sent()) {
+    if (batch.is_at_file()) {
+      note_sent(batch, batch.write_at_once(stream_));
+      continue;
+    }
     const auto [error, count] = co_await stream_.async_write_some(batch.unsent(), kErrorAsValue);
     if (error) co_return Ending{Reason::kLost, error.message()};
     note_sent(batch, count);
@@ -209,7 +211,7 @@ Task<> Connection::write(Outbox& outbox, Receiver& receiver) {
       if (!frame) break;
       batch.add(*frame, env_.now());
     }
-    note_sent(batch, stream_.write_at_once(batch.unsent()));
+    note_sent(batch, batch.write_at_once(stream_));
     receiver.wrote();
     if (batch.is_sent()) continue;
     if (auto ending = co_await send_rest(batch)) {

@@ -10,6 +10,7 @@ namespace dogfs::rpc {
 namespace {
 
 constexpr size_t kCheckedBytes = kHeaderBytes - 4;  // all before the header's own checksum
+constexpr uint8_t kStoredFlag = 0x80;
 
 template <class... Args>
 std::unexpected<Ending> refuse(Reason reason, fmt::format_string<Args...> text, Args&&... args) {
@@ -122,7 +123,7 @@ HeaderBytes encode_header(const FrameHeader& header) {
   HeaderBytes bytes;
   HeaderWriter out(bytes);
   out.number(kFrameMagic).number(kFormatVersion);
-  out.number(static_cast<uint8_t>(header.type)).number(uint8_t{0});
+  out.number(static_cast<uint8_t>(header.type)).number(header.stored ? kStoredFlag : uint8_t{0});
   out.number(header.call).number(header.method).number(header.code).number(header.deadline_ms);
   out.number(header.message_bytes).number(header.bulk_bytes).number(header.body_crc);
   out.number(crc32c(ByteView(bytes).first(kCheckedBytes)));
@@ -150,8 +151,11 @@ std::expected<FrameHeader, Ending> decode_header(ByteView bytes) {
   if (in.u32() != crc32c(bytes.first(kCheckedBytes)))
     return refuse(Reason::kCorrupt, "the checksum of a frame's header is wrong");
   if (!known_type(type)) return refuse(Reason::kProtocol, "a frame of unknown type {}", type);
-  if (flags != 0) return refuse(Reason::kProtocol, "a frame with unknown flags {:#04x}", flags);
   header.type = static_cast<FrameType>(type);
+  header.stored = flags == kStoredFlag && header.type == FrameType::kResponse && header.code == 0 &&
+                  header.message_bytes == 0;
+  if (flags != 0 && !header.stored)
+    return refuse(Reason::kProtocol, "a frame with unknown flags {:#04x}", flags);
   if (!known_code(header))
     return refuse(Reason::kProtocol, "a {} frame with code {}", frame_type_name(header.type),
                   header.code);

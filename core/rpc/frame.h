@@ -2,6 +2,7 @@
 // Frame: the unit of the wire, drawn in README.md. Here only bytes are made and checked; nothing
 // waits. A header says all that is needed to read the body, and is trusted only after its checksum;
 // whatever is wrong with a frame ends its connection, for a Reason that the peer is told.
+// Only stored bytes may fail their checksum without that.
 
 #include <array>
 #include <cstdint>
@@ -70,6 +71,7 @@ struct FrameHeader {
   uint32_t message_bytes = 0;
   uint32_t bulk_bytes = 0;
   uint32_t body_crc = 0;
+  bool stored = false;  // a response whose bulk the sender has not compared with body_crc
 
   bool operator==(const FrameHeader&) const = default;
 };
@@ -95,6 +97,7 @@ struct Frame {
   Buffer bulk;
   std::optional<uint32_t> bulk_crc = std::nullopt;  // as in Reply
   std::vector<uint32_t> bulk_pieces = {};           // as in Call
+  bool mismatched = false;  // stored bytes failed their checksum, and were dropped
 };
 
 }  // namespace dogfs::rpc

@@ -50,6 +50,11 @@ std::optional<Ending> FrameReader::came(error_code error, size_t count) {
   stats_.bytes_received += count;
   Part* const part = long_rest();
   (part != nullptr ? part->filled : end_) += count;
+  if (part != nullptr && unfinished_->header.stored) {
+    auto& [bytes, crc] = unfinished_->checksummed;
+    crc = crc32c(part->bytes.span().first(part->filled).subspan(bytes), crc);
+    bytes = part->filled;
+  }
   return std::nullopt;
 }
 
@@ -66,6 +71,7 @@ std::optional<Ending> FrameReader::take(const FrameHeader& header) {
 
 std::expected<Frame, Ending> FrameReader::checked(const FrameHeader& header, Buffer message,
                                                   Buffer bulk) {
+  if (header.stored) return checked_stored(header, std::move(bulk), {});
   const uint32_t message_crc = crc32c(message.view());
   // Whoever serves a request may keep its bytes, and then needs the checksums of parts of them.
   std::vector<uint32_t> pieces;
@@ -85,6 +91,15 @@ std::expected<Frame, Ending> FrameReader::checked(const FrameHeader& header, Buf
     frame.bulk_crc = crc32c_behind(message_crc, header.body_crc, frame.bulk.size());
   frame.bulk_pieces = std::move(pieces);
   return frame;
+}
+
+Frame FrameReader::checked_stored(const FrameHeader& header, Buffer bulk, Checksummed so_far) {
+  ++stats_.frames_received;
+  const uint32_t found = crc32c(bulk.view().subspan(so_far.bytes), so_far.crc);
+  // Mutant M5000: the reader believes that the server has verified stored bytes.
+  if (found != header.body_crc && !MUTANT("M5000"))
+    return {.header = header, .message = {}, .bulk = {}, .mismatched = true};
+  return {.header = header, .message = {}, .bulk = std::move(bulk), .bulk_crc = found};
 }
 
 Task<std::expected<Frame, Ending>> FrameReader::next() {
@@ -129,6 +144,8 @@ std::optional<std::expected<Frame, Ending>> FrameReader::finish() {
     if (part->missing() > 0) return std::nullopt;
   }
   Unfinished whole = *std::exchange(unfinished_, std::nullopt);
+  if (whole.header.stored)
+    return checked_stored(whole.header, whole.bulk.take(), whole.checksummed);
   return checked(whole.header, whole.message.take(), whole.bulk.take());
 }
 

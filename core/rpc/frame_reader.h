@@ -47,6 +47,11 @@ class FrameReader {
     MutableBuffer bytes;
     size_t filled = 0;
   };
+  // The beginning of stored bytes, summed as it arrived and was in the processor's cache.
+  struct Checksummed {
+    size_t bytes = 0;
+    uint32_t crc = 0;
+  };
   struct Unfinished {
     explicit Unfinished(const FrameHeader& believed)
         : header(believed), message(believed.message_bytes), bulk(believed.bulk_bytes) {}
@@ -54,6 +59,7 @@ class FrameReader {
     FrameHeader header;
     Part message;
     Part bulk;
+    Checksummed checksummed;
   };
 
   std::optional<std::expected<Frame, Ending>> finish();
@@ -63,6 +69,7 @@ class FrameReader {
   std::optional<Ending> take(const FrameHeader& header);
   Buffer take_read(size_t bytes);
   std::expected<Frame, Ending> checked(const FrameHeader& header, Buffer message, Buffer bulk);
+  Frame checked_stored(const FrameHeader& header, Buffer bulk, Checksummed so_far);
 
   Env& env_;
   Stream& stream_;

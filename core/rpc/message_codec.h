@@ -9,6 +9,7 @@
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
+#include "core/env/stored_range.h"
 
 namespace dogfs::rpc {
 
@@ -18,6 +19,7 @@ struct Answer {
   Message message;
   Buffer bulk;
   std::optional<uint32_t> bulk_crc = std::nullopt;  // as in Reply
+  StoredRange stored = {};                          // likewise
 };
 
 Buffer serialize(const google::protobuf::MessageLite& message);

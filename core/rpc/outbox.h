@@ -10,6 +10,7 @@
 #include "core/base/buffer.h"
 #include "core/base/time.h"
 #include "core/env/event.h"
+#include "core/env/stored_range.h"
 #include "core/rpc/frame.h"
 
 namespace dogfs::rpc {
@@ -20,6 +21,7 @@ struct Outgoing {
   Buffer bulk;
   std::optional<uint32_t> bulk_crc = std::nullopt;  // as in Reply
   Instant deadline = kNever;  // requests; turned into what is left when written
+  StoredRange stored = {};    // as in Reply
 };
 
 class Outbox {

@@ -27,6 +27,9 @@ class PendingCall {
 
   // As of Client::call(); absent while the call is under way.
   std::optional<Result<Reply>>& outcome() { return outcome_; }
+  // The outcome is an error because stored bytes failed their checksum. Only the server can tell
+  // whether they are damaged.
+  bool mismatched() const { return mismatched_; }
   // The error of a call without an outcome whose caller waits no longer, after `waited`.
   Error give_up(Duration waited);
 
@@ -43,6 +46,7 @@ class PendingCall {
   Ended ended_;
   Outbox::Ticket ticket_ = 0;
   bool withdrawn_ = false;
+  bool mismatched_ = false;
   uint64_t cost_ = 0;  // of the reply, held until the call is destroyed
   std::optional<Result<Reply>> outcome_;
 };

@@ -157,6 +157,10 @@ void Server::describe(Metrics& metrics) const {
               evicted_);
   metrics.add("dogfs_rpc_received_bytes_total", "Bytes from callers.", stats_.bytes_received);
   metrics.add("dogfs_rpc_sent_bytes_total", "Bytes to callers.", stats_.bytes_sent);
+  metrics.add("dogfs_rpc_stored_bytes_total", "Bytes sent from files, for the caller to verify.",
+              stats_.stored_bytes);
+  metrics.add("dogfs_rpc_padded_replies_total",
+              "Replies whose bytes left the memory before they were sent.", stats_.padded_replies);
 }
 
 }  // namespace dogfs::rpc

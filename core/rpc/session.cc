@@ -383,6 +383,7 @@ void Session::respond(uint64_t id, Result<Reply> result) {
     response.message = std::move(result->message);
     response.bulk = std::move(result->bulk);
     response.bulk_crc = result->bulk_crc;
+    response.stored = std::move(result->stored);
   } else {
     response.header.code = static_cast<uint16_t>(result.error().code);
     response.header.deadline_ms = encode_reason(result.error());

@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/env/network.h"
+#include "core/env/stored_range.h"
 #include "core/rpc/frame.h"
 #include "core/rpc/method.h"
 
@@ -41,6 +42,9 @@ struct Reply {
   // CRC32C of bulk. Whoever sends bytes that were checked before gives it, and saves a pass over
   // them; of what came in it was computed when the frame was checked. Absent: not known.
   std::optional<uint32_t> bulk_crc = std::nullopt;
+  // From a handler, instead of message and bulk, and only if the request allows it (README.md,
+  // "Stored bytes"). The caller gets these bytes as the bulk.
+  StoredRange stored = {};
 };
 
 struct Voucher;
@@ -81,6 +85,8 @@ struct Stats {
   uint64_t calls_busy = 0;  // refused for a full queue or a busy server
   uint64_t one_ways_dropped = 0;
   uint64_t copied_bytes = 0;    // of bodies, on their way between a socket and whoever uses them
+  uint64_t stored_bytes = 0;    // sent from files, for the caller to verify
+  uint64_t padded_replies = 0;  // whose file did not give all of those bytes
   uint64_t held_bytes_max = 0;  // most that one connection ever held of what it received
   std::array<uint64_t, kReasonCount> endings{};
 };

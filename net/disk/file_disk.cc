@@ -1,6 +1,7 @@
 #include "net/disk/file_disk.h"
 
 #include "core/base/limits.h"
+#include "net/tcp/tcp_socket.h"
 
 namespace dogfs::net {
 namespace {
@@ -29,6 +30,19 @@ class PoolFile final : public File {
   }
   std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override {
     return length <= kReadAtOnceMax ? file_->read_cached(offset, length) : std::nullopt;
+  }
+  // The last byte is read, since a sender falls back on read_at_once(), which some file systems
+  // always refuse.
+  bool can_send(uint64_t offset, size_t length) override {
+    if (length < limits::kStoredReadBytesMin || !file_->is_cached(offset, length)) return false;
+    const auto last = file_->read_cached(offset + length - 1, 1);
+    return last && !last->empty();
+  }
+  std::optional<size_t> send_at_once(Socket& socket, std::span<const asio::const_buffer> head,
+                                     uint64_t offset, size_t length) override {
+    auto* const plain = dynamic_cast<TcpSocket*>(&socket);
+    if (plain == nullptr || !file_->is_cached(offset, length)) return std::nullopt;
+    return plain->send_file(head, {file_->descriptor(), offset, length});
   }
   Task<Result<void>> write(uint64_t offset, Buffer bytes) override {
     return calls_.make(

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <vector>
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -140,6 +142,29 @@ std::optional<Buffer> OpenFile::read_cached(uint64_t offset, size_t length) cons
   }
   into.truncate(done);
   return std::move(into).freeze();
+}
+
+// To a process that neither owns a file nor may write it, mincore() says that all is in memory.
+bool OpenFile::shows_its_pages() const {
+  if (struct stat status{}; !shows_its_pages_ && fstat(descriptor_, &status) == 0)
+    shows_its_pages_ = status.st_uid == geteuid();
+  return shows_its_pages_;
+}
+
+// The mapping is never touched, so it costs no page tables and cannot raise SIGBUS.
+bool OpenFile::is_cached(uint64_t offset, size_t length) const {
+  if (!access_.is_local || access_.source != Source::kMemory) return false;
+  if (!check_disk_range(offset, length) || !shows_its_pages()) return false;
+  const auto page = static_cast<size_t>(getpagesize());
+  const uint64_t begin = offset / page * page;
+  const size_t size = offset + length - begin;
+  std::vector<unsigned char> pages((size + page - 1) / page);
+  void* const mapped =
+      mmap(nullptr, size, PROT_NONE, MAP_SHARED, descriptor_, static_cast<off_t>(begin));
+  if (mapped == MAP_FAILED) return false;
+  const bool known = mincore(mapped, size, pages.data()) == 0;
+  munmap(mapped, size);
+  return known && std::ranges::all_of(pages, [](unsigned char state) { return (state & 1) != 0; });
 }
 
 bool OpenFile::ends_by(uint64_t offset) const {

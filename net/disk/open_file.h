@@ -54,6 +54,8 @@ class OpenFile {
   // The same, when all of it is in the kernel's memory: it never waits for the disk. Nothing
   // otherwise, or when it fails.
   std::optional<Buffer> read_cached(uint64_t offset, size_t length) const;
+  // Whether the kernel's memory has all pages of the range, and has finished reading them.
+  bool is_cached(uint64_t offset, size_t length) const;
   // From time to time it also asks the kernel to begin writing to the disk what there is, so that a
   // sync at the end of a long file has little left to wait for.
   Result<void> write(uint64_t offset, Buffer bytes) const;
@@ -67,11 +69,13 @@ class OpenFile {
   Result<Buffer> read_directly(uint64_t offset, size_t length) const;
   Result<Buffer> read_anew(uint64_t offset, size_t length) const;
   bool ends_by(uint64_t offset) const;
+  bool shows_its_pages() const;
 
   const int descriptor_;
   const std::string path_;
   const Access access_;
   mutable std::atomic<uint64_t> written_bytes_ = 0;
+  mutable std::atomic<bool> shows_its_pages_ = false;
 };
 
 }  // namespace dogfs::net

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 
 #include <linux/sock_diag.h>
@@ -9,6 +10,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 
 #include "core/base/check.h"
@@ -60,6 +62,22 @@ size_t free_send_bytes(int socket) {
   if (::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, memory.data(), &size) != 0) return INT32_MAX;
   const uint32_t all = memory[SK_MEMINFO_SNDBUF];
   return (all - std::min(all, memory[SK_MEMINFO_WMEM_QUEUED])) / 2;
+}
+
+// sendfile() has no MSG_NOSIGNAL, and may raise SIGPIPE even after it has sent some bytes.
+size_t send_file_quietly(int socket, TcpSocket::FileBytes bytes, error_code& error) {
+  sigset_t broken_pipe{};
+  sigset_t before{};
+  sigemptyset(&broken_pipe);
+  sigaddset(&broken_pipe, SIGPIPE);
+  pthread_sigmask(SIG_BLOCK, &broken_pipe, &before);
+  auto offset = static_cast<off_t>(bytes.offset);
+  const ssize_t result = ::sendfile(socket, bytes.descriptor, &offset, bytes.length);
+  if (result < 0) error.assign(errno, asio::error::get_system_category());
+  const auto count = static_cast<size_t>(std::max<ssize_t>(result, 0));
+  if (const timespec at_once{}; count < bytes.length) sigtimedwait(&broken_pipe, nullptr, &at_once);
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  return count;
 }
 
 }  // namespace
@@ -222,6 +240,19 @@ size_t TcpSocket::write_at_once(std::span<const asio::const_buffer> from) {
   CHECK(!state_->operations.pending(state_->writer), "two writes at a time");
   error_code error;
   return state_->closed ? 0 : state_->send(from, error);
+}
+
+// With MSG_MORE the head shares a packet with the file's first bytes.
+std::optional<size_t> TcpSocket::send_file(std::span<const asio::const_buffer> head,
+                                           FileBytes bytes) {
+  State& state = *state_;
+  CHECK(!state.operations.pending(state.writer), "two writes at a time");
+  if (state.closed) return std::nullopt;
+  error_code error;
+  size_t count = head.empty() ? 0 : state.socket.send(head, MSG_MORE, error);
+  if (count == asio::buffer_size(head))
+    count += send_file_quietly(state.socket.native_handle(), bytes, error);
+  return count > 0 || must_wait(error) ? std::optional(count) : std::nullopt;
 }
 
 size_t TcpSocket::room(size_t unsent_max) {

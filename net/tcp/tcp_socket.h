@@ -6,6 +6,7 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 
 #include <boost/asio/ip/tcp.hpp>
 
@@ -37,6 +38,14 @@ class TcpSocket final : public Socket {
   bool may_have_bytes() const;
   // Completes when may_have_bytes() holds. It counts as a read.
   void wait_for_bytes(OperationRef op);
+
+  struct FileBytes {
+    int descriptor;
+    uint64_t offset;
+    size_t length;
+  };
+  // File::send_at_once(), of bytes that are in the kernel's memory.
+  std::optional<size_t> send_file(std::span<const asio::const_buffer> head, FileBytes bytes);
 
  private:
   struct State;

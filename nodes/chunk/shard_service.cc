@@ -186,14 +186,26 @@ ShardService::Answered<proto::ShardReadReply> ShardService::read(Guard guard,
                                                                  proto::ShardReadRequest request) {
   if (request.more_size() > 0 && !env_.buggify("only the first read of a frame is served"))
     co_return co_await read_several(guard, request);
-  CO_TRY(read, co_await read_one(guard, request));
   rpc::Answer<proto::ShardReadReply> answer;
+  if (may_send_stored(guard, request) && check_read(guard, request) &&
+      (request.length() >= limits::kStoredReadBytesMin ||
+       env_.buggify("a shard is opened to send a few stored bytes"))) {
+    const chunk::ShardName name = name_of(request.name());
+    // A read of no bytes opens the shard.
+    if (!disks_.find_open(name)) CO_TRY_VOID(co_await disks_.read_checked(name, 0, 0, {}));
+    answer.stored = find_stored(request);
+    if (!answer.stored.empty()) {
+      trace_shard(env_, request.trace(), "read", name, request.length());
+      co_return answer;
+    }
+  }
+  CO_TRY(read, co_await read_one(guard, request));
   answer.bulk = std::move(read.bytes);
   answer.bulk_crc = read.crc;
   co_return answer;
 }
 
-// The direct path: all bytes are in open files, in memory and sound. Anything else, errors among
+// The direct path: all bytes are in open files and in memory. Anything else, errors among
 // it, is left to read().
 std::optional<rpc::Reply> ShardService::read_at_once(const rpc::Call& call) {
   const Instant begun = env_.now();
@@ -201,6 +213,35 @@ std::optional<rpc::Reply> ShardService::read_at_once(const rpc::Call& call) {
   if (!rpc::parse(call.message, request)) return std::nullopt;
   if (request.more_size() > 0 && !may_share_frame(request)) return std::nullopt;
   const Guard guard = guard_of(call);
+  StoredRange stored = may_send_stored(guard, request) ? find_stored(request) : StoredRange();
+  auto reply =
+      stored.empty() ? verify_at_once(guard, request) : rpc::Reply{.stored = std::move(stored)};
+  if (!reply) return std::nullopt;
+  trace_shard(env_, request.trace(), "read", name_of(request.name()), request.length());
+  for (const auto& further : request.more())
+    trace_shard(env_, further.trace(), "read", name_of(further.name()), further.length());
+  clients_.called(call.peer);
+  clients_.served(call.peer, begun);
+  return reply;
+}
+
+// Never for a user: after a misdirected write, a damaged shard may hold the bytes of other users.
+bool ShardService::may_send_stored(const Guard& guard,
+                                   const proto::ShardReadRequest& request) const {
+  return request.reader_verifies() && request.more_size() == 0 && !guard.checks() &&
+         !request.checksum_hidden() && !logs_.contains(name_of(request.name()));
+}
+
+// Empty if the shard is not open, is stale, or cannot send this range.
+StoredRange ShardService::find_stored(const proto::ShardReadRequest& request) {
+  const auto shard = disks_.find_open(name_of(request.name()));
+  if (!shard || (request.has_checksum() && request.checksum() != shard->facts().checksum))
+    return {};
+  return shard->stored({request.offset(), request.length()});
+}
+
+std::optional<rpc::Reply> ShardService::verify_at_once(const Guard& guard,
+                                                       const proto::ShardReadRequest& request) {
   auto first = read_one_at_once(guard, request);
   if (!first) return std::nullopt;
   rpc::Reply reply{.bulk = std::move(first->bytes), .bulk_crc = first->crc};
@@ -215,11 +256,6 @@ std::optional<rpc::Reply> ShardService::read_at_once(const rpc::Call& call) {
     }
     reply = {rpc::serialize(told), Buffer::join(served)};
   }
-  trace_shard(env_, request.trace(), "read", name_of(request.name()), request.length());
-  for (const auto& further : request.more())
-    trace_shard(env_, further.trace(), "read", name_of(further.name()), further.length());
-  clients_.called(call.peer);
-  clients_.served(call.peer, begun);
   return reply;
 }
 

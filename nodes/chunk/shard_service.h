@@ -72,6 +72,10 @@ class ShardService {
   Answered<proto::ShardAbortReply> abort(Guard guard, proto::ShardAbortRequest request);
   Answered<proto::ShardReadReply> read(Guard guard, proto::ShardReadRequest request);
   std::optional<rpc::Reply> read_at_once(const rpc::Call& call);
+  bool may_send_stored(const Guard& guard, const proto::ShardReadRequest& request) const;
+  StoredRange find_stored(const proto::ShardReadRequest& request);
+  std::optional<rpc::Reply> verify_at_once(const Guard& guard,
+                                           const proto::ShardReadRequest& request);
   std::optional<chunk::CheckedBytes> read_one_at_once(const Guard& guard,
                                                       const proto::ShardReadRequest& request);
   Task<Result<chunk::CheckedBytes>> read_one(Guard guard, proto::ShardReadRequest& request);

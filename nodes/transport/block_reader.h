@@ -10,8 +10,8 @@
 // A user who may read only a part of an erasure-coded block gets no parity. When a data shard fails
 // or is late, a chunk server rebuilds for that user (remote_rebuild.h).
 //
-// Every byte was checked against its cell's checksum by the chunk server that sent it, and that
-// one by way of the shard's checksum in the block's row; and against the frame's on arrival.
+// Every byte was checked on arrival against a checksum from the shard's table, or from bytes that
+// the server had verified. The shard's checksum in the block's row proves that table.
 
 #include <map>
 #include <memory>

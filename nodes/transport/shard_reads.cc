@@ -43,10 +43,13 @@ struct ShardReads::Frame {
       if (member.changed != nullptr) member.changed->set();
   }
 
-  // If the call failed, only the first read gets the error. The others are sent again.
+  // If the call failed, only the first read gets the error. The others are sent again. So is a read
+  // whose bytes failed their checksum, unless the server was to verify them.
   void end(Result<rpc::Reply> reply) {
     ended = true;
+    mismatched = reader_verifies && call && call->mismatched();
     call.reset();
+    if (mismatched) return;
     if (auto shared_out = reply ? share_out(*reply) : fail(std::move(reply).error()); !shared_out)
       members.front().outcome.emplace(fail(std::move(shared_out).error()));
   }
@@ -73,7 +76,9 @@ struct ShardReads::Frame {
 
   std::vector<Member> members;
   std::unique_ptr<rpc::PendingCall> call;
+  bool reader_verifies = false;
   bool ended = false;
+  bool mismatched = false;
 };
 
 ShardReads::Read::Read(ShardReads& reads, Request request, Event& changed)
@@ -100,6 +105,11 @@ std::optional<Result<Buffer>> ShardReads::Read::outcome() {
     if (frame.call && frame.call->outcome()) frame.end(std::move(*frame.call->outcome()));
     if (frame.members[place_].outcome) return std::move(frame.members[place_].outcome);
     if (!frame.ended) break;
+    if (frame.mismatched) {
+      mismatched_ = true;
+      reads_.env_.log().info("{} from {} fails its checksum; the server is asked to verify it",
+                             chunk::describe(request_.name), request_.server.to_string());
+    }
     leave_frame();
     reads_.send_frame({this});
   }
@@ -135,6 +145,8 @@ void ShardReads::send_frame(std::vector<Read*> members) {
     read->place_ = frame->members.size();
     frame->members.push_back({&read->changed_, read->request_.range.length, std::nullopt});
   }
+  frame->reader_verifies = members.size() == 1 && !members.front()->mismatched_;
+  message.set_reader_verifies(frame->reader_verifies);
   shared_ += members.size() - 1;
   auto call =
       rpc_.start(members.front()->request_.server, rpc::Method::kShardRead, rpc::serialize(message),

@@ -2,6 +2,9 @@
 // ShardReads: reads of shards on their way to chunk servers. Short reads that tasks begin in the
 // same turn of the event loop, and that go to the same server, travel in one frame. Owned by a
 // client, or by a part of a chunk server; it outlives its reads. One thread.
+//
+// A read that travels alone lets the server send stored bytes unverified. If they fail their
+// checksum here, the read is sent once more, and the server verifies: so it learns of damage.
 
 #include <cstdint>
 #include <memory>
@@ -59,6 +62,7 @@ class ShardReads {
     const Instant begun_;
     std::shared_ptr<Frame> frame_;  // null: it is not sent yet
     size_t place_ = 0;              // in the frame
+    bool mismatched_ = false;
   };
 
   ShardReads(Env& env, rpc::Client& rpc) : env_(env), rpc_(rpc) {}

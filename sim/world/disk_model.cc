@@ -49,6 +49,12 @@ bool DiskModel::draw_cache_hit(std::string_view path) {
   return true;
 }
 
+bool DiskModel::draw_eviction() {
+  const bool evicted = timing_random_.chance(cache_misses_, 1600);
+  sends_.evicted += evicted ? 1 : 0;
+  return evicted;
+}
+
 bool DiskModel::spring_trap() {
   if (++operations_ != trap_at_ || !trap_) return true;
   return std::exchange(trap_, nullptr)();

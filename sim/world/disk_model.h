@@ -76,6 +76,14 @@ class DiskModel {
   // Of a hundred reads, so many do not find their bytes in the machine's memory.
   void set_cache_misses(uint32_t percent) { cache_misses_ = percent; }
   uint64_t cache_hits() const { return cache_hits_; }
+  // Of File::can_send(): how often it said yes; how often for a spoiled file; and how often the
+  // bytes then left the memory before they were sent.
+  struct Sends {
+    uint64_t begun = 0;
+    uint64_t spoiled = 0;
+    uint64_t evicted = 0;
+  };
+  Sends& sends() { return sends_; }
   // A directory at the root stands for a disk of its own. From now on all operations on files below
   // it fail, or never end, until revive(): the host got another disk.
   void kill_below(std::string directory) { dead_[std::move(directory)] = Death::kErrs; }
@@ -115,6 +123,8 @@ class DiskModel {
   bool take_read_error(std::string_view path);
   // Whether a read finds its bytes in memory. Never while a fault could meet it on the disk.
   bool draw_cache_hit(std::string_view path);
+  // Whether bytes that were in memory a moment ago have left it.
+  bool draw_eviction();
   Random& random() { return fault_random_; }
   // The disk under way, which must hear when a stall ends.
   void set_listener(std::function<void()> changed) { changed_ = std::move(changed); }
@@ -130,6 +140,7 @@ class DiskModel {
   uint32_t slow_factor_ = 1;
   uint32_t cache_misses_ = 25;
   uint64_t cache_hits_ = 0;
+  Sends sends_;
   std::map<std::string, Death, std::less<>> dead_;
   std::map<std::string, uint32_t, std::less<>> read_errors_;  // still to come, by path
   Instant stalled_until_{};

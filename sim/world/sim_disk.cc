@@ -1,9 +1,12 @@
 #include "sim/world/sim_disk.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
+#include "core/env/network.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/disk_model.h"
 
@@ -248,12 +251,20 @@ class SimFile final : public File {
 
   Task<Result<Buffer>> read(uint64_t offset, size_t length) override;
   std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override;
+  bool can_send(uint64_t offset, size_t length) override;
+  std::optional<size_t> send_at_once(Socket& socket, std::span<const asio::const_buffer> head,
+                                     uint64_t offset, size_t length) override;
   Task<Result<void>> write(uint64_t offset, Buffer bytes) override;
   Task<Result<void>> sync() override;
   Task<Result<void>> truncate(uint64_t size) override;
   Task<Result<uint64_t>> size() override;
 
  private:
+  bool may_be_in_memory() const {
+    return mode_ != OpenMode::kReadDevice && queue_->answers() && !content_->has_dropped_pages() &&
+           !queue_->model.is_dead(path_);
+  }
+  std::optional<Buffer> read_memory(uint64_t offset, size_t length);
   Task<Result<void>> refuse_change() {
     co_return fail(Code::kIo, "{} is open for reading only", path_);
   }
@@ -262,6 +273,7 @@ class SimFile final : public File {
   Content content_;
   std::string path_;
   OpenMode mode_;
+  size_t unsent_ = 0;  // bytes that can_send() found in memory, where they mostly stay
   std::shared_ptr<bool> sync_failed_ = std::make_shared<bool>(false);
 };
 
@@ -285,13 +297,44 @@ Task<Result<Buffer>> SimFile::read(uint64_t offset, size_t length) {
 }
 
 // The machine's memory may hold bytes that rotted on the disk before they were read.
-std::optional<Buffer> SimFile::read_at_once(uint64_t offset, size_t length) {
-  if (mode_ == OpenMode::kReadDevice || !queue_->answers() || content_->has_dropped_pages() ||
-      !queue_->model.draw_cache_hit(path_))
-    return std::nullopt;
+std::optional<Buffer> SimFile::read_memory(uint64_t offset, size_t length) {
   if (content_->spoiled()) queue_->image.note_trouble(path_);
   auto read = queue_->image.read(content_, offset, length);
   return read ? std::optional(*std::move(read)) : std::nullopt;
+}
+
+std::optional<Buffer> SimFile::read_at_once(uint64_t offset, size_t length) {
+  DiskModel& model = queue_->model;
+  const bool hit =
+      may_be_in_memory() && (unsent_ > 0 ? !model.draw_eviction() : model.draw_cache_hit(path_));
+  unsent_ -= std::min(unsent_, length);
+  return hit ? read_memory(offset, length) : std::nullopt;
+}
+
+// Any length is worth it, so that runs with small cells take this path. A bad sector or an early
+// end shows only when the bytes are sent.
+bool SimFile::can_send(uint64_t /*offset*/, size_t length) {
+  if (!may_be_in_memory() || !queue_->model.draw_cache_hit(path_)) return false;
+  ++queue_->model.sends().begun;
+  if (content_->spoiled()) ++queue_->model.sends().spoiled;
+  unsent_ += length;
+  return true;
+}
+
+std::optional<size_t> SimFile::send_at_once(Socket& socket,
+                                            std::span<const asio::const_buffer> head,
+                                            uint64_t offset, size_t length) {
+  if (socket.proof() != nullptr || !may_be_in_memory() || queue_->model.random().chance(1, 8))
+    return std::nullopt;
+  const size_t room = socket.room(0);
+  if (room == 0) return 0;
+  const auto bytes = read_memory(offset, std::min(length, room));
+  if (!bytes || bytes->empty()) return std::nullopt;
+  std::vector<asio::const_buffer> all(head.begin(), head.end());
+  all.emplace_back(bytes->data(), bytes->size());
+  const size_t count = socket.write_at_once(all);
+  unsent_ -= std::min(unsent_, count - std::min(count, asio::buffer_size(head)));
+  return count;
 }
 
 // A failed or interrupted write leaves some of its bytes; says how many.

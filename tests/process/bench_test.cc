@@ -42,8 +42,9 @@ TEST_CASE("a benchmark reports both systems and leaves nothing behind") {
          {"system", "operation", "seconds", "mib_per_s", "p50_us", "p99_us", "syncs_per_op",
           "client_cpu_us_per_mib", "server_cpu_us_per_mib", "client_peak_bytes"})
       CHECK(lines[i].contains(key));
-  for (const char* key : {"put_ratio_to_null_median", "get_ratio_to_null_median",
-                          "client_peak_bytes", "chunk_server_peak_bytes"})
+  for (const char* key :
+       {"put_ratio_to_null_median", "get_ratio_to_null_median", "sendfile_ratio_to_null_median",
+        "client_peak_bytes", "chunk_server_peak_bytes"})
     CHECK(lines[4].at(key) > 0);
   CHECK_EQ(lines[4].at("null_syncs_per_put"), 6);
   CHECK(lines[4].at("server_syncs_per_put") > 6);  // each shard, its directory, the log

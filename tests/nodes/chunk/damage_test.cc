@@ -110,6 +110,27 @@ TEST_CASE("a flipped bit anywhere in a shard file is never read, and becomes kno
   }
 }
 
+TEST_CASE("damage in bytes that a server sent unverified becomes known without a scrub") {
+  DamageWorld world({});
+  for (int server = 1; server <= 6; ++server)
+    world.cluster.chunk(server).disk_model().set_cache_misses(0);
+  world.put("/f", 7);
+  REQUIRE(world.reads_right("/f", 7));  // opens the shards
+  int victim = 1;
+  while (!world.shards(victim).at(0).contains("-00-")) ++victim;
+  sim::Host& host = world.cluster.chunk(victim);
+  const uint64_t reads = host.disk_model().reads();
+  const uint64_t hits = host.disk_model().cache_hits();
+  REQUIRE(world.reads_right("/f", 7));
+  CHECK_EQ(host.disk_model().reads(), reads);
+  CHECK_EQ(host.disk_model().cache_hits(), hits + 1);  // intact bytes are not asked for again
+  REQUIRE(host.disk_image().rot(world.shards(victim).at(0), 20'000, 2));
+  CHECK(world.reads_right("/f", 7));
+  CHECK_EQ(host.disk_model().sends().spoiled, 1);
+  world.cluster.world.run_for(2s);
+  CHECK_EQ(world.narrow(), 1u);
+}
+
 TEST_CASE("a block is read around damage in all its shards, unless too much lies at one place") {
   constexpr uint64_t kCell = 16 * limits::kKiB;
   DamageWorld world({});

@@ -17,6 +17,7 @@ constexpr double kShards = 6;
 // Of all rounds of one operation with so many clients.
 struct Summary {
   std::vector<double> ratios;
+  std::vector<double> sendfile_ratios;  // of the plain program to the baseline
   double mib_per_s_best = 0;
   uint64_t client_peak_bytes = 0;
   uint64_t chunk_peak_bytes = 0;
@@ -68,6 +69,9 @@ Result<void> get(DataScene& scene, Label label, Summary& summary) {
     return scene.get(client, fmt::format("/large-{}-{}", label.clients, worker), 0, label.bytes);
   }));
   summary.add(real, scene.report(label, real, &null));
+  TRY(floor_seconds,
+      scene.null_system().get(total / kDataShards, kDataShards, NullSystem::Get::kSendfile));
+  summary.sendfile_ratios.push_back(null.timed.seconds / floor_seconds);
   return {};
 }
 
@@ -81,17 +85,19 @@ void summarize(DataScene& scene, uint32_t clients, const Summary& put, const Sum
                          {"get_mib_per_s_best", get.mib_per_s_best},
                          {"put_ratio_to_null_median", median(put.ratios)},
                          {"get_ratio_to_null_median", median(get.ratios)},
+                         {"sendfile_ratio_to_null_median", median(get.sendfile_ratios)},
                          {"client_peak_bytes", peak(&Summary::client_peak_bytes)},
                          {"chunk_server_peak_bytes", peak(&Summary::chunk_peak_bytes)},
                          {"metadata_server_peak_bytes", peak(&Summary::metadata_peak_bytes)},
                          {"server_syncs_per_put", put.syncs_per_op},
                          {"null_syncs_per_put", kShards / clients}});
-  scene.output().line(
-      fmt::format("{} client{}: put {:.2f} of baseline, get {:.2f} of baseline (medians); peak "
-                  "MiB: client {} put, {} get; chunk server {}",
-                  clients, clients == 1 ? "" : "s", median(put.ratios), median(get.ratios),
-                  put.client_peak_bytes / limits::kMiB, get.client_peak_bytes / limits::kMiB,
-                  peak(&Summary::chunk_peak_bytes) / limits::kMiB));
+  scene.output().line(fmt::format(
+      "{} client{}: put {:.2f} of baseline, get {:.2f} of baseline, plain sendfile "
+      "{:.2f} (medians); peak "
+      "MiB: client {} put, {} get; chunk server {}",
+      clients, clients == 1 ? "" : "s", median(put.ratios), median(get.ratios),
+      median(get.sendfile_ratios), put.client_peak_bytes / limits::kMiB,
+      get.client_peak_bytes / limits::kMiB, peak(&Summary::chunk_peak_bytes) / limits::kMiB));
 }
 
 }  // namespace

@@ -11,10 +11,12 @@
 #include <netinet/tcp.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/checksum.h"
 #include "core/base/random.h"
 #include "tools/bench/data/loopback.h"
 
@@ -22,7 +24,6 @@ namespace dogfs::tool {
 namespace {
 
 constexpr char kPut = 'P';
-constexpr char kGet = 'G';
 constexpr char kDone = 'D';
 constexpr char kSession = 'S';  // single requests follow
 constexpr size_t kPieceBytes = 1 << 20;
@@ -68,6 +69,16 @@ bool give(int socket, const std::string& file) {
     ok = write_all(socket, piece.data(), static_cast<size_t>(count));
   ::close(fd);
   return ok && count == 0;
+}
+
+bool give_by_sendfile(int socket, const std::string& file) {
+  const int fd = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return false;
+  ssize_t count = 1;
+  while (count > 0 || (count < 0 && errno == EINTR))
+    count = ::sendfile(socket, fd, nullptr, kPieceBytes);
+  ::close(fd);
+  return count == 0;
 }
 
 // One request of a session, as it is sent.
@@ -144,7 +155,9 @@ class Server {
         std::thread([server = std::move(server)]() mutable { server.run(); }).detach();
         continue;
       }
-      const bool ok = request == kPut ? take(socket, name) : give(socket, name);
+      const auto send =
+          request == static_cast<char>(NullSystem::Get::kSendfile) ? give_by_sendfile : give;
+      const bool ok = request == kPut ? take(socket, name) : send(socket, name);
       if (!ok) _exit(1);
     }
     ::close(socket);
@@ -240,12 +253,13 @@ Result<double> NullSystem::put(uint64_t bytes_each) {
   return watch.seconds();
 }
 
-Result<double> NullSystem::get(uint64_t bytes_each, uint32_t readers) {
+Result<double> NullSystem::get(uint64_t bytes_each, uint32_t readers, Get how) {
   std::vector<char> piece(kPieceBytes);
   const Stopwatch watch;
-  TRY(opened, connect_all(readers, kGet));
+  TRY(opened, connect_all(readers, static_cast<char>(how)));
   const Sockets sockets(std::move(opened));
   uint64_t received = 0;
+  Crc32c crc;  // only its cost matters
   for (bool more = true; more;) {
     more = false;
     for (const int socket : sockets.fds()) {
@@ -253,6 +267,8 @@ Result<double> NullSystem::get(uint64_t bytes_each, uint32_t readers) {
       while (filled < piece.size()) {
         const ssize_t count = read_some(socket, piece.data() + filled, piece.size() - filled);
         if (count <= 0) break;
+        if (how == Get::kSendfile)
+          crc.add(as_bytes({piece.data() + filled, static_cast<size_t>(count)}));
         filled += static_cast<size_t>(count);
       }
       received += filled;

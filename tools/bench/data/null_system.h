@@ -33,7 +33,11 @@ class NullSystem {
   // Seconds to store `bytes_each` on every sink at once, durably, and to read what was stored last
   // from the first `readers` of them.
   Result<double> put(uint64_t bytes_each);
-  Result<double> get(uint64_t bytes_each, uint32_t readers);
+  enum class Get : char {
+    kCopied = 'G',    // by read() and write(), unchecked: the baseline
+    kSendfile = 'Z',  // by sendfile(), with a CRC32C at the reader: the floor of a verified get
+  };
+  Result<double> get(uint64_t bytes_each, uint32_t readers, Get how = Get::kCopied);
 
   enum class Request : char {
     kFile = 'F',    // a new file with these bytes, synced

@@ -58,8 +58,13 @@ class ClusterWatch final : public WorkloadRun {
     tally["servers_ended"] = cluster_.ends();
     tally["missing_mount.effect"] = cluster_.without_disk();
     tally["log_entries"] = watch_.order().size();
-    for (Host* host : cluster_.chunk())
-      tally["reads_from_memory"] += host->disk_model().cache_hits();
+    for (Host* host : cluster_.chunk()) {
+      DiskModel& disk = host->disk_model();
+      tally["reads_from_memory"] += disk.cache_hits();
+      tally["stored_sends"] += disk.sends().begun;
+      tally["stored_sends_spoiled"] += disk.sends().spoiled;
+      tally["stored_sends_evicted"] += disk.sends().evicted;
+    }
   }
 
  private:
