@@ -59,6 +59,7 @@ Result<Subject> Authoriser::place(std::string_view path) {
     origin = metadata::trash_origin(names[1]);
     if (!entry || !entry->removed || !origin) return no_such_entry(path);
     counted = entry->removed->path + counted.substr(top.size());
+    if (!metadata::parse_path(counted)) return no_key(path);
   }
   const std::string_view name = top_name(counted);
   if (!metadata::may_be_bucket(name) && !MUTANT("M224"))
