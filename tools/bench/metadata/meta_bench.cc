@@ -10,6 +10,7 @@
 #include "tools/bench/bench_cluster.h"
 #include "tools/bench/metadata/etcd_cluster.h"
 #include "tools/bench/metadata/etcd_dialect.h"
+#include "tools/bench/metadata/null_group.h"
 #include "tools/bench/metadata/null_log.h"
 #include "tools/bench/server_figures.h"
 #include "tools/dogfs/cli/held_signals.h"
@@ -48,6 +49,7 @@ class MetaBench {
  private:
   Result<void> round(uint32_t number);
   Result<void> measure_null(uint32_t in_flight, uint32_t round);
+  Result<void> measure_null_group(NullGroup::Kind kind, uint32_t round);
   Result<void> measure_dogfs(MetadataWork work, uint32_t in_flight, uint32_t round);
   Result<void> measure_etcd(uint32_t in_flight, uint32_t round);
   bool wanted(MetadataWork work) const {
@@ -67,6 +69,7 @@ class MetaBench {
   HeldSignals signals_;  // outlives all that has to be cleaned up
   std::optional<Workplace> place_;
   std::optional<NullLog> null_;
+  std::optional<NullGroup> null_group_;
   std::unique_ptr<BenchCluster> dogfs_;
   std::optional<EtcdCluster> etcd_;
   // By system and operation, then by operations under way: per second, and p50, of each round.
@@ -128,6 +131,21 @@ Result<void> MetaBench::measure_null(uint32_t in_flight, uint32_t round) {
   return {};
 }
 
+Result<void> MetaBench::measure_null_group(NullGroup::Kind kind, uint32_t round) {
+  TRY_VOID(go_on());
+  TRY(load, null_group_->load(kind));
+  TRY_VOID(load.run(1, {.seconds = options_.seconds * kWarmUpShare}));
+  const double before = cpu_us_of(null_group_->processes());
+  TRY(figures, load.run(1, {.seconds = options_.seconds}));
+  report({.system = "plain",
+          .operation = kind == NullGroup::Kind::kEntry ? "entry" : "query",
+          .in_flight = 1,
+          .round = round,
+          .load = figures,
+          .server_cpu_us = cpu_us_of(null_group_->processes()) - before});
+  return {};
+}
+
 Result<void> MetaBench::measure_dogfs(MetadataWork work, uint32_t in_flight, uint32_t round) {
   TRY_VOID(go_on());
   TRY(load, dogfs_->load(work, in_flight, signal_));
@@ -169,6 +187,10 @@ Result<void> MetaBench::measure_etcd(uint32_t in_flight, uint32_t round) {
 Result<void> MetaBench::round(uint32_t number) {
   for (const uint32_t in_flight : options_.in_flight) {
     TRY_VOID(measure_null(in_flight, number));
+    if (in_flight == 1) {
+      TRY_VOID(measure_null_group(NullGroup::Kind::kEntry, number));
+      TRY_VOID(measure_null_group(NullGroup::Kind::kQuery, number));
+    }
     if (etcd_) TRY_VOID(measure_etcd(in_flight, number));
     for (const MetadataWork work : kWorks)
       if (wanted(work)) TRY_VOID(measure_dogfs(work, in_flight, number));
@@ -211,6 +233,8 @@ Result<void> MetaBench::run() {
   place_.emplace(std::move(place));
   TRY(null, NullLog::start(place_->path() / "null.log"));
   null_.emplace(std::move(null));
+  TRY(null_group, NullGroup::start(place_->path()));
+  null_group_.emplace(std::move(null_group));
   if (options_.against == "etcd") {
     TRY(etcd, EtcdCluster::start(place_->path()));
     etcd_.emplace(std::move(etcd));
