@@ -176,12 +176,12 @@ uint64_t unproven_from(const SegmentScan& scan) {
 }
 
 Task<Result<void>> Recovery::secure_tail() {
-  if (!scan_.clean) {
+  if (tail_.bytes.text().find_first_not_of('\0', scan_.end) != std::string_view::npos) {
     env_.log().info("{}: cut a torn tail of {} bytes after LSN {}",
                     segment_path(options_, tail_.sequence), tail_.bytes.size() - scan_.end,
                     scan_.last);
-    CO_TRY_VOID(co_await tail_.file->truncate(scan_.end));
   }
+  if (!scan_.clean) CO_TRY_VOID(co_await tail_.file->truncate(scan_.end));
   const uint64_t from = unproven_from(scan_);
   CO_TRY_VOID(co_await tail_.file->write(from, tail_.bytes.slice(from, scan_.end - from)));
   CO_TRY_VOID(co_await tail_.file->sync());

@@ -24,12 +24,15 @@ class Env;
 
 namespace dogfs::wal {
 
+inline constexpr uint64_t kZerosAheadBytes = 64 * limits::kKiB;
+
 struct Options {
   std::string directory;
   ClusterId cluster;
   StoreId store;
   uint64_t segment_bytes = limits::kWalSegmentBytes;
   uint64_t reserve_bytes = 0;  // of disk, kept for a time when it is full (reserve.h)
+  uint64_t zeros_ahead_bytes = kZerosAheadBytes;  // at most, behind the last frame (README.md)
 };
 
 struct Record {

@@ -1,5 +1,6 @@
 #include "core/wal/wal.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/mutation.h"
@@ -14,8 +15,13 @@ constexpr uint64_t kSegmentBytesMin =
     kSegmentHeaderBytes + kFrameHeaderBytes + kRecordHeaderBytes + 1;
 
 // Under load the next batch comes sooner, and says the same: it should not have to wait for a
-// marker.
-constexpr Duration kQuietBeforeMarker = std::chrono::milliseconds(2);
+// marker. A deferred follower gets a batch with each tick of Raft, so this is longer than a tick.
+constexpr Duration kQuietBeforeMarker = std::chrono::milliseconds(25);
+
+// Zeros double the bytes that are written, which pays only if so many frames fit into them.
+constexpr uint64_t kFramesInZerosMin = 8;
+// They lengthen a segment by a quarter at most, so a small log stays small.
+constexpr uint64_t kBytesPerZeroMin = 4;
 
 // How often it is looked whether a disk that was full has space again.
 constexpr Duration kRefillEvery = std::chrono::milliseconds(500);
@@ -138,8 +144,8 @@ Task<> Wal::run() {
   Duration quiet(0);  // what was found when the log was opened is marked at once
   while (!failure_) {
     work_.reset();
-    co_await delete_released();
-    co_await refill();
+    if (oldest_is_free()) co_await delete_released();
+    if (!reserve_.is_whole()) co_await refill();
     if (failure_) co_return;
     if (!queue_.empty()) {
       co_await write_next();
@@ -160,7 +166,7 @@ Task<> Wal::wait_for_work() {
 }
 
 Task<> Wal::refill() {
-  if (reserve_.is_whole() || env_.now() < refill_at_) co_return;
+  if (env_.now() < refill_at_) co_return;
   const bool was_short = reserve_.is_short_of_space();
   const auto filled = co_await reserve_.fill();
   refill_at_ = env_.now() + kRefillEvery;
@@ -200,8 +206,9 @@ Task<Result<void>> Wal::write(std::shared_ptr<Batch> batch) {
                            .payload_crc = crc32c(payload)};
   batch->frame.replace(0, kFrameHeaderBytes, encode_frame_header(header, identity(), end_));
   if (MUTANT("M5")) announce(*batch, {});
-  const Buffer frame = Buffer::take(std::move(batch->frame));
-  CO_TRY_VOID(co_await with_reserve(size, [this, frame] { return write_frame(frame); }));
+  batch->frame.append(zeros_behind(size), '\0');
+  const Buffer padded = Buffer::take(std::move(batch->frame));
+  CO_TRY_VOID(co_await with_reserve(size, [&] { return write_frame(padded, size); }));
   end_ += size;
   durable_ = batch->last;
   marked_ = false;
@@ -223,15 +230,34 @@ Task<Result<void>> Wal::with_reserve(uint64_t bytes, F attempt) {
   }
 }
 
-Task<Result<void>> Wal::write_frame(Buffer frame) {
-  auto written = co_await active_->write_durably(end_, std::move(frame));
+uint64_t Wal::zeros_behind(size_t frame_bytes) const {
+  const uint64_t frame_end = end_ + frame_bytes;
+  if (frame_end <= zeros_end_ || is_short_of_space()) return 0;
+  const uint64_t zeros = std::min(options_.zeros_ahead_bytes, end_ / kBytesPerZeroMin);
+  if (zeros < kFramesInZerosMin * frame_bytes) return 0;
+  return std::min(zeros, options_.segment_bytes - frame_end);
+}
+
+// `padded` is the frame with its zeros. A disk without space for both gets the frame alone.
+Task<Result<void>> Wal::write_frame(Buffer padded, size_t frame_bytes) {
+  // Mutant M5501: a frame that does not lengthen its segment is not synced.
+  if (MUTANT("M5501") && end_ + frame_bytes <= zeros_end_)
+    co_return co_await active_->write(end_, padded);
+  auto written = co_await active_->write_durably(end_, padded);
   if (!written && written.error().is(Code::kIo) && MUTANT("M6")) written = {};
-  co_return co_await cut_off_unless(written);
+  if (written) {
+    zeros_end_ = std::max(zeros_end_, end_ + padded.size());
+    co_return written;
+  }
+  written = co_await cut_off_unless(written);
+  if (padded.size() == frame_bytes || !written.error().is(Code::kNoSpace)) co_return written;
+  co_return co_await write_frame(padded.slice(0, frame_bytes), frame_bytes);
 }
 
 // What a full disk left of a frame is cut off again.
 Task<Result<void>> Wal::cut_off_unless(Result<void> written) {
   if (written || !is_shortage(written.error())) co_return written;
+  zeros_end_ = 0;
   CO_TRY_VOID(required(co_await insist(env_, [this] { return active_->truncate(end_); })));
   co_return written;
 }
@@ -260,6 +286,7 @@ Task<Result<void>> Wal::fill_new_segment(uint64_t sequence) {
   segments_.push_back({sequence, {}});
   active_ = std::move(file);
   end_ = kSegmentHeaderBytes;
+  zeros_end_ = 0;
   marked_ = true;  // by the header
   co_return Result<void>();
 }

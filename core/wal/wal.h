@@ -76,7 +76,8 @@ class Wal {
   Task<Result<void>> with_reserve(uint64_t bytes, F attempt);
   Task<> refill();
   Task<> wait_for_work();
-  Task<Result<void>> write_frame(Buffer frame);
+  uint64_t zeros_behind(size_t frame_bytes) const;
+  Task<Result<void>> write_frame(Buffer padded, size_t frame_bytes);
   Task<Result<void>> cut_off_unless(Result<void> written);
   Task<Result<void>> begin_segment();
   Task<Result<void>> fill_new_segment(uint64_t sequence);
@@ -95,8 +96,9 @@ class Wal {
   std::deque<Segment> segments_;
   std::unique_ptr<File> active_;
   std::unique_ptr<Extent> extent_;
-  uint64_t end_ = 0;  // of the active segment
-  Lsn taken_;         // given to the latest record
+  uint64_t end_ = 0;        // of the active segment
+  uint64_t zeros_end_ = 0;  // if beyond end_, the segment has zeros up to here
+  Lsn taken_;               // given to the latest record
   Lsn durable_;
   bool marked_;  // durable_ is written down in the log
   std::deque<std::shared_ptr<Batch>> queue_;

@@ -155,7 +155,8 @@ Task<Result<RaftServer::Found>> RaftServer::read_back_log(Env& env, RaftServerOp
                          .cluster = options.cluster,
                          .store = found.store,
                          .segment_bytes = options.segment_bytes,
-                         .reserve_bytes = options.reserve_bytes};
+                         .reserve_bytes = options.reserve_bytes,
+                         .zeros_ahead_bytes = options.zeros_ahead_bytes};
   CO_TRY(opened, co_await wal::Wal::open(env, log, add));
   found.wal = std::move(opened);
   // It may have voted and acknowledged under this id, and all of it is gone.
