@@ -107,6 +107,7 @@ void Core::on(Persisted persisted) {
 
 void Core::on(const Compact& compact) {
   if (compact.snapshot.last.index <= log_.snapshot().last.index) return;
+  if (role() == Role::kLeader) end_deferral();  // or a follower would need the snapshot
   output_.forgotten = log_.compact(compact.snapshot, options_.tail_entries);
   snapshot_changed_ = true;
 }

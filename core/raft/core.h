@@ -159,6 +159,7 @@ class Core {
   void receive_vote_request(const Envelope& envelope, const VoteRequest& request);
   void receive_pre_vote_grant(const Envelope& envelope);
   void receive(const Envelope& envelope, const VoteReply& reply);
+  void campaign_in_place_of(const Member& behind);
   void tick_election();
   void campaign_pre_vote();
   void campaign(bool transfer);
@@ -204,6 +205,13 @@ class Core {
   void want_snapshot(const Member& to, Progress& progress);
   void advance_commit();
   void advance_transfer();
+
+  // core_deferral.cc
+  void defer_if_few(size_t bytes);
+  void end_deferral();
+  void note_quickest();
+  bool is_deferred(const Member& member, const Progress& progress) const;
+  LogIndex announced_commit() const;
 
   // core_membership.cc
   void on(ChangeMembership& change);

@@ -1,6 +1,8 @@
 // Elections: Raft paper sections 5.2 and 5.4.1, thesis 9.6 (pre-vote) and 4.2.3 (a server that
 // hears a leader protects it).
 
+#include <algorithm>
+
 #include "core/raft/core.h"
 #include "core/raft/quorum.h"
 
@@ -54,7 +56,10 @@ void Core::receive_vote_request(const Envelope& envelope, const VoteRequest& req
   if (request.pre_vote) {
     if (protects_leader && envelope.term >= term()) return;
     const bool granted = envelope.term >= term() && may_vote() && is_up_to_date(request.last);
-    return send(envelope.from, VoteReply{.pre_vote = true, .granted = granted});
+    send(envelope.from, VoteReply{.pre_vote = true, .granted = granted});
+    if (envelope.term == term() && !is_up_to_date(request.last))
+      campaign_in_place_of(envelope.from);
+    return;
   }
   if (protects_leader && (newer || has_promised())) return;
   if (newer) become_follower(envelope.term, Member());
@@ -78,6 +83,18 @@ bool Core::may_grant(const Envelope& envelope, const VoteRequest& request) const
 
 bool Core::is_up_to_date(const LogPosition& candidate_last) const {
   return MUTANT("M3") || log_.is_up_to_date(candidate_last);
+}
+
+// Both members miss their leader, but the first to time out lacks entries, as a deferred follower
+// does. The other voters need not wait for their own timeouts. They take turns, a tick apart.
+void Core::campaign_in_place_of(const Member& behind) {
+  if (role() != Role::kFollower || !leader()) return;
+  const auto turn = std::ranges::count_if(configuration().voters, [&](const Member& voter) {
+    return voter < options_.self && voter != behind && voter != leader();
+  });
+  const uint64_t silence = now_ - election_timer_start_;
+  election_timeout_ = std::min(election_timeout_, silence + static_cast<uint64_t>(turn));
+  tick_election();
 }
 
 void Core::tick_election() {

@@ -42,6 +42,7 @@ void Core::tick_leader() {
     leader.transferee = Member();
   }
   leader.reads.quickest.clear();
+  end_deferral();
   begin_lease_round();
   for (auto& [member, progress] : leader.followers) {
     progress.allow_probe();
@@ -103,6 +104,7 @@ bool Core::has_room() const {
 // --- Proposals ---
 
 void Core::on(Propose& propose) {
+  const LogIndex before = log_.last().index;
   for (Proposal& proposal : propose.proposals) {
     if (const auto reason = refusal_of(proposal)) {
       output_.refused.push_back({proposal.id, *reason, leader()});
@@ -111,7 +113,12 @@ void Core::on(Propose& propose) {
     append_own(EntryKind::kNormal, std::move(proposal.payload));
     output_.accepted.push_back({proposal.id, log_.last()});
   }
-  if (role() == Role::kLeader) send_appends();
+  if (output_.accepted.empty()) return;
+  if (propose.may_defer)
+    defer_if_few(log_.bytes_between(before, log_.last().index));
+  else
+    end_deferral();
+  send_appends();
 }
 
 std::optional<Refusal> Core::refusal_of(const Proposal& proposal) const {
@@ -137,6 +144,7 @@ void Core::send_appends() {
 }
 
 void Core::send_appends_to(const Member& to, Progress& progress) {
+  if (is_deferred(to, progress)) return;
   while (progress.may_append() && progress.next() <= log_.last().index) {
     const LogIndex previous = progress.next().prev();
     const auto previous_term = log_.term_at(previous);
@@ -144,7 +152,7 @@ void Core::send_appends_to(const Member& to, Progress& progress) {
     AppendRequest request{
         .previous = {previous, *previous_term},
         .entries = log_.slice(progress.next(), {options_.append_entries, options_.append_bytes}),
-        .commit = log_.commit(),
+        .commit = announced_commit(),
         .read_round = leading().reads.last_round};
     const LogIndex last = request.entries.back().index;
     progress.sent(last, log_.bytes_between(previous, last));
@@ -156,7 +164,7 @@ void Core::send_appends_to(const Member& to, Progress& progress) {
 // position zero, which everybody holds, if that position is forgotten: then only a snapshot helps,
 // whether or not the appends under way arrive.
 void Core::send_heartbeat(const Member& to, Progress& progress) {
-  AppendRequest request{.commit = log_.commit(), .read_round = leading().reads.last_round};
+  AppendRequest request{.commit = announced_commit(), .read_round = leading().reads.last_round};
   const LogIndex previous = progress.next().prev();
   const auto previous_term = log_.term_at(previous);
   if (!previous_term) want_snapshot(to, progress);
@@ -221,6 +229,8 @@ void Core::advance_commit() {
   const uint64_t reached = quorum_value(configuration(), [&](const Member& voter) -> uint64_t {
     if (same_member(voter, options_.self)) return log_.durable().value;
     const Progress* progress = progress_of(voter);
+    // Mutant M5500: a deferred follower counts as if it had the entries.
+    if (MUTANT("M5500") && progress && is_deferred(voter, *progress)) return UINT64_MAX;
     return progress ? progress->match().value : 0;
   });
   const LogIndex before = log_.commit();
@@ -229,6 +239,7 @@ void Core::advance_commit() {
   if (log_.term_at(index) != term() && !MUTANT("M2")) return;
   log_.commit_to(index);
   leading().uncommitted_bytes -= log_.bytes_between(before, index);
+  note_quickest();
   begin_read_round();
 }
 
@@ -243,6 +254,7 @@ void Core::on(TransferLeadership transfer) {
   leader.lease.revoked = !MUTANT("M47");
   leader.transferee = transfer.to;
   leader.transfer_ticks = 0;
+  end_deferral();
   advance_transfer();
 }
 

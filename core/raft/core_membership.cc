@@ -78,6 +78,7 @@ bool Core::is_silent(const Member& member) const {
 }
 
 void Core::append_configuration(const Configuration& next) {
+  end_deferral();
   append_own(EntryKind::kConfiguration, Buffer::take(encode_configuration(next)));
   leading().lease = {.revoked = leading().lease.revoked};  // other voters make other promises
   follow_configuration();

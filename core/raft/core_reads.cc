@@ -27,6 +27,7 @@ void Core::begin_read_round() {
   if (reads.round || reads.queued.empty() || log_.commit() < leader.term_start) return;
   reads.last_round = reads.last_round.next();
   reads.round = {reads.last_round, log_.commit(), std::exchange(reads.queued, {})};
+  if (leader.deferral) reads.quickest = leader.quickest;  // the other followers sleep on
   const auto is_quick = [&](const Member& voter) {
     return same_member(voter, options_.self) || std::ranges::count(reads.quickest, voter) > 0;
   };

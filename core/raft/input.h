@@ -28,6 +28,8 @@ struct Proposal {
 };
 struct Propose {
   std::vector<Proposal> proposals;
+  // Followers that the quickest quorum does not need may get the entries as late as the next tick.
+  bool may_defer = false;
 };
 
 // Asks for another membership. Answered like a proposal; accepted means that the first entry of the

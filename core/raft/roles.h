@@ -61,12 +61,21 @@ struct Lease {
   bool revoked = false;
 };
 
+// While it lasts, new entries go only to Leader::quickest, and no follower learns of a new commit.
+struct Deferral {
+  LogIndex commit;   // when it began
+  size_t bytes = 0;  // of the entries since then
+};
+
 struct Leader {
   std::map<Member, Progress> followers;  // everybody else in the configuration
   LogIndex term_start;                   // the no-op this term began with
   uint64_t since = 0;                    // tick at which it was elected
   ReadQueue reads;
   Lease lease;
+  // The voting followers that made the latest commit. Empty from a tick to the next commit.
+  std::vector<Member> quickest;
+  std::optional<Deferral> deferral;
   Member transferee;  // nobody unless leadership is being handed over
   uint64_t transfer_ticks = 0;
   size_t uncommitted_bytes = 0;  // of entries beyond the commit index

@@ -1,6 +1,6 @@
 #include "nodes/metadata/raft/leader_replies.h"
 
-#include <algorithm>
+#include <cstring>
 
 #include <google/protobuf/io/coded_stream.h>
 
@@ -21,7 +21,8 @@ rpc::Reply leader_reply(LogIndex index, std::string_view body) {
   thread_work.copied_bytes += body.size();
   const auto write = [&](uint8_t* to) {
     to = Out::WriteTagToArray(kBodyTag, head.SerializeWithCachedSizesToArray(to));
-    std::ranges::copy(as_bytes(body), Out::WriteVarint64ToArray(body.size(), to));
+    to = Out::WriteVarint64ToArray(body.size(), to);
+    if (!body.empty()) std::memcpy(to, body.data(), body.size());
   };
   return {Buffer::written(size, write), {}};
 }

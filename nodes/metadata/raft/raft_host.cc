@@ -14,6 +14,11 @@ namespace {
 constexpr int kTicksLate = 3;  // from so many on, a pause
 constexpr Duration kFullDiskRetry = std::chrono::milliseconds(500);
 constexpr Duration kSyncRemembered = std::chrono::seconds(3);
+// After a slow round no follower is deferred for a multiple of its time, so that waiting for an
+// erratic member takes a small share of all time.
+constexpr int kSlowRoundsPerTick = 4;
+constexpr int kDeferralPauseFactor = 10;
+constexpr Duration kDeferralPauseMax = std::chrono::seconds(1);
 
 std::string nodes_of(const std::vector<raft::Member>& members) {
   std::string out;
@@ -237,7 +242,10 @@ Task<> RaftHost::request_loop() {
 }
 
 void RaftHost::step_requests() {
-  if (!to_propose_.proposals.empty()) step(std::exchange(to_propose_, {}));
+  if (!to_propose_.proposals.empty()) {
+    to_propose_.may_defer = env_.now() >= may_defer_from_;
+    step(std::exchange(to_propose_, {}));
+  }
   if (!to_read_.empty() && !failure_) {
     const raft::ReadId id(next_id_++);
     reads_.emplace(id, std::exchange(to_read_, {}));
@@ -252,7 +260,13 @@ void RaftHost::end_timed_round() {
   const bool waits = core_->commit() < timed_round_->last ||
                      (!reads_.empty() && reads_.begin()->first < timed_round_->next_read);
   if (waits && leading()) return;
-  quorum_wait_ = std::max(quorum_wait_, env_.now() - timed_round_->began);
+  const Instant now = env_.now();
+  const Duration took = now - timed_round_->began;
+  quorum_wait_ = std::max(quorum_wait_, took);
+  if (took > options_.tick / kSlowRoundsPerTick) {
+    const Duration pause = std::min(kDeferralPauseFactor * took, kDeferralPauseMax);
+    may_defer_from_ = std::max(may_defer_from_, now + pause);
+  }
   timed_round_.reset();
 }
 

@@ -299,7 +299,8 @@ class RaftHost {
   };
   std::optional<TimedRound> timed_round_;
   Duration quorum_wait_{};
-  Instant sync_began_ = kNever;  // of the write under way
+  Instant may_defer_from_ = Instant::min();  // README.md, "Lone entries"
+  Instant sync_began_ = kNever;              // of the write under way
   Instant synced_at_ = {};
   Duration sync_took_{};
   Event role_changed_;

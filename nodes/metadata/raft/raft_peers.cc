@@ -7,6 +7,7 @@
 namespace dogfs::nodes {
 namespace {
 constexpr Duration kPieceLimit = std::chrono::seconds(10);
+constexpr size_t kQueuesKept = 16;  // empty, for their memory
 }  // namespace
 
 void RaftPeers::send(std::span<const raft::Message> messages) {
@@ -15,14 +16,18 @@ void RaftPeers::send(std::span<const raft::Message> messages) {
 }
 
 void RaftPeers::flush() {
-  for (const auto& [node, queue] : std::exchange(unsent_, {})) {
+  for (auto& [node, queue] : unsent_) {
+    if (queue.empty()) continue;
+    auto frames = proto::encode_raft_frames(queue);
+    queue.clear();
     const Address& to = address(node);
     if (to.host.empty()) continue;
-    for (auto& frame : proto::encode_raft_frames(queue)) {
+    for (auto& frame : frames) {
       client_.send(to, rpc::Method::kRaftMessages, std::move(frame));
       ++frames_sent_;
     }
   }
+  if (unsent_.size() > kQueuesKept) unsent_.clear();
 }
 
 Task<Result<uint64_t>> RaftPeers::send_piece(Piece piece) {

@@ -151,6 +151,7 @@ class Chaos {
 
   void propose() {
     Propose propose;
+    propose.may_defer = proposals_ % 4 != 0;
     for (uint64_t n = random_.between(1, 3); n > 0; --n) {
       const auto payload = fmt::format("p{}", ++proposals_);
       propose.proposals.push_back({ProposalId(proposals_), Buffer::copy(payload)});
