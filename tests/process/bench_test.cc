@@ -103,14 +103,14 @@ TEST_CASE("the benchmark of metadata reports every operation beside the null log
   INFO(bench.out, bench.err);
   CHECK_EQ(bench.exit_code, 0);
   const auto lines = bench.lines();
-  REQUIRE_EQ(lines.size(), 12);
+  REQUIRE_EQ(lines.size(), 14);
   for (const auto& line : lines) {
     for (const char* key : {"per_second", "p50_us", "p99_us", "p999_us"}) CHECK(line.at(key) > 0);
     for (const char* key : {"client_cpu_us_per_op", "server_cpu_us_per_op"})
       CHECK(line.contains(key));
     if (line.at("system") != "dogfs") continue;
     const bool reads = line.at("operation") == "stat" || line.at("operation") == "list";
-    // Three servers sync; in groups, when many operations are under way.
+    // A majority syncs; in groups, when many operations are under way.
     if (!reads) CHECK(line.at("syncs_per_op") > (line.at("in_flight") == 1 ? 1.0 : 0.1));
   }
   CHECK(!fs::exists(place));

@@ -422,6 +422,14 @@ std::vector<Mutant> leadership_mutants() {
        {Oracle::kLease},
        "leases_judged"},
       {"M132", "pre-votes are kept as votes of the next term", {Oracle::kVotes}, "elections"},
+      {"M5500",
+       "a deferred follower counts as if it had the entries",
+       {Oracle::kLeaderCompleteness, Oracle::kCommittedLedger},
+       "elections"},
+      {"M5501",
+       "a frame that is written over the log's zeros is not synced",
+       {Oracle::kPersistence, Oracle::kCommittedLedger, Oracle::kLeaderCompleteness},
+       "power_loss"},
   };
 }
 
