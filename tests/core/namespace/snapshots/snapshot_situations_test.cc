@@ -7,6 +7,7 @@
 #include "core/namespace/store/tables.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
+#include "tests/core/namespace/posix/posix_fixture.h"
 #include "tests/core/namespace/snapshots/snapshot_fixture.h"
 
 #include "tests/doctest.h"
