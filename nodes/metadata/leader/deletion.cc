@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
@@ -15,8 +16,9 @@ namespace {
 constexpr Duration kLookAtGarbageEvery = 1s;
 constexpr size_t kOrdersPerEntry = 512;
 // Every replica applies the entries of a mass removal between those of clients. So the loop rests
-// for each name or block, and longer while the log is slow.
+// for each name or block, and longer while the log is slow or clients write.
 constexpr Duration kRestPerRemoved = 100us;
+constexpr int kRestsBesideClients = 2;
 constexpr int64_t kRemovedPerCommitOfRest = 256;
 constexpr Duration kLeastDeletionRest = 1ms;
 constexpr Duration kRestAfterGarbageBudget = 10ms;
@@ -55,6 +57,7 @@ bool Deletion::is_active() const {
 }
 
 void Deletion::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
+  clients_wrote_ |= key.tag == metadata::Tag::kSession;
   if (key.tag != metadata::Tag::kBlock || sign < 0 || !in_term()) return;
   if (metadata::peek_block_state(value) == metadata::BlockState::kGarbage ||
       metadata::peek_append(value))
@@ -73,6 +76,7 @@ Task<> Deletion::turn(Term) {
     const size_t count = lost ? lost->shards.size() : 0;
     if (lost && co_await propose(*std::move(lost), count)) has_more_ = true;
   }
+  if (std::exchange(clients_wrote_, false)) rest_owed_ *= kRestsBesideClients;
   pause_ = has_more_ ? std::min(rest_owed_, kLookAtGarbageEvery) : kLookAtGarbageEvery;
 }
 

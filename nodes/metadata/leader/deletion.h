@@ -98,6 +98,7 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   // Both of the turn under way.
   Duration rest_owed_{};
   bool has_more_ = false;
+  bool clients_wrote_ = false;  // since the last turn ended
   Duration pause_{};
 };
 
