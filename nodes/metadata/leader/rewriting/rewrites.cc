@@ -23,7 +23,13 @@ bool is_live_chunk_server(const placement::Node* node) {
 
 }  // namespace
 
-Duration Rewrites::pause() const { return has_work() ? kRewritesBusyPause : kRewritesIdlePause; }
+// A conversion that has no marked block is about to mark some.
+Duration Rewrites::pause() const {
+  const metadata::Tables& tables = group_.state().tables();
+  const bool expects_marks =
+      !tables.rewrites().conversions().empty() && tables.own_counters().converting_blocks == 0;
+  return has_work() || expects_marks ? kRewritesBusyPause : kRewritesIdlePause;
+}
 
 Task<> Rewrites::turn(Term) {
   if (group_.state().settings().cluster_version < metadata::kAgingVersion ||
