@@ -3,7 +3,9 @@
 #include "nodes/client/open_file.h"
 
 #include "core/env/nursery.h"
+#include "nodes/client/put/put_parts.h"
 #include "nodes/client/read/readahead.h"
+#include "nodes/transport/session.h"
 
 #include "tests/nodes/local_cluster.h"
 
@@ -51,6 +53,29 @@ Task<> read_without_metadata(Env&, Client&, OpenFile& file, OpenScene& scene) {
 
 TEST_CASE("an open file is read at any offset while no metadata server runs") {
   OpenScene().run(read_without_metadata);
+}
+
+// The model of the metadata reads no blocks, so the test brings the bytes as a leader would.
+Task<> read_after_recall(Env& env, Client& client, LocalCluster& cluster) {
+  MemorySource first("first"), second("second");
+  CHECK((co_await client.put("/f", first, {.in_blocks = true})).has_value());
+  CHECK((co_await client.put("/g", second, {})).has_value());
+  const auto file = co_await client.open("/f");
+  const BlockId block = cluster.metadata.machine.locate("/f", {})->blocks.at(0).block;
+  const metadata::Concatenate join{"/f", {"/g"}, {}, {{block, 0, 5, "first"}}};
+  CHECK((co_await client.put_parts().session.execute(join)).has_value());
+  cluster.world.after(0s, [&cluster] {
+    for (int number = 1; number <= 6; ++number) cluster.chunk(number).crash();
+  });
+  co_await env.sleep(1s);
+  const auto got = co_await file.value()->read(1, 100);
+  CHECK_EQ(got ? std::string(got->text()) : got.error().message, "irst");
+}
+
+TEST_CASE("an open file is read on after a concatenation has made it inline") {
+  LocalCluster cluster({.inline_bytes = 100});
+  CHECK(cluster.run(
+      [&](Env& env, Client& client) { return read_after_recall(env, client, cluster); }, 120s));
 }
 
 Task<> read_in_order(Env&, Client&, OpenFile& file, OpenScene& scene) {

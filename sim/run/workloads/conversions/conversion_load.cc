@@ -15,6 +15,8 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/procedures/conversions.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/session.h"
 #include "sim/check/content.h"
 #include "sim/run/cluster/desk.h"
 #include "sim/run/faults/drawn_faults.h"
@@ -144,6 +146,10 @@ class ConversionLoad final : public WorkloadRun {
     files_.erase(aged);
     if (figures_["aged_files_joined"] % 2 == 1) std::swap(target, source);
     const std::string bytes = target.second + source.second;
+    const metadata::Concatenate with_bytes{
+        target.first, {source.first}, {}, {{BlockId(1), 0, 1, "x"}}};
+    if (co_await client.put_parts().session.execute(with_bytes))
+      run_.violations.add(Oracle::kRights, "a client has supplied the bytes of a concatenation");
     const auto joined = co_await client.concatenate(target.first, std::vector(1, source.first));
     if (joined) {
       ++figures_["aged_files_joined"];
