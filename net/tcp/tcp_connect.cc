@@ -4,6 +4,8 @@
 
 #include <fcntl.h>
 
+#include "net/tcp/pacing.h"
+
 namespace dogfs::net {
 namespace {
 
@@ -47,6 +49,7 @@ void TcpConnect::try_next() {
   socket.open(endpoints_[attempt].protocol(), error);
   if (error) return ended(attempt, error);
   fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
+  if (endpoints_[attempt].address().is_loopback()) avoid_pacing(socket.native_handle());
   socket.async_connect(endpoints_[attempt], [weak = weak_from_this(), attempt](error_code failed) {
     if (const auto self = weak.lock()) self->ended(attempt, failed);
   });

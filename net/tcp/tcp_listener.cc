@@ -1,11 +1,13 @@
 #include "net/tcp/tcp_listener.h"
 
 #include <cerrno>
+#include <string>
 
 #include <fcntl.h>
 
 #include "core/env/event.h"
 #include "core/env/shortage.h"
+#include "net/tcp/pacing.h"
 #include "net/tcp/tcp_socket.h"
 
 namespace dogfs::net {
@@ -28,6 +30,12 @@ After after(const error_code& error) {
     case ENOMEM: return After::kPause;
     default: return After::kFailed;
   }
+}
+
+bool comes_from_another_machine(const tcp::socket& socket) {
+  error_code ignored;
+  const auto peer = socket.remote_endpoint(ignored).address();
+  return !peer.is_loopback() && peer != socket.local_endpoint(ignored).address();
 }
 
 }  // namespace
@@ -65,6 +73,7 @@ struct TcpListener::State : std::enable_shared_from_this<State> {
   Env& env;
   std::vector<tcp::acceptor> acceptors;
   std::vector<bool> armed;
+  std::string replaced_control;  // by avoid_pacing()
   size_t turn = 0;
   Event arrived;
   bool is_short = false;  // of descriptors or memory, and the log said so
@@ -75,6 +84,8 @@ TcpListener::TcpListener(Env& env, std::vector<tcp::acceptor> acceptors, Address
     : state_(std::make_shared<State>(env, std::move(acceptors))), address_(std::move(address)) {
   error_code ignored;
   address_.port = state_->acceptors.front().local_endpoint(ignored).port();
+  for (auto& acceptor : state_->acceptors)
+    state_->replaced_control = avoid_pacing(acceptor.native_handle());
 }
 
 TcpListener::~TcpListener() {
@@ -95,6 +106,8 @@ Task<Result<Stream>> TcpListener::accept_from(std::shared_ptr<State> state) {
       case After::kAccepted:
         state->is_short = false;
         fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
+        if (comes_from_another_machine(socket))
+          restore_pacing(socket.native_handle(), state->replaced_control);
         co_return Stream(env.operations(),
                          std::make_unique<TcpSocket>(env.operations(), std::move(socket)));
       case After::kWait:
