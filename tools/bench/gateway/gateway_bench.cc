@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <memory>
 #include <mutex>
 #include <set>
 
@@ -10,6 +11,7 @@
 #include "core/base/random.h"
 #include "core/s3/checksums/digest.h"
 #include "tools/bench/data/pattern.h"
+#include "tools/bench/gateway/plain_relay.h"
 #include "tools/bench/gateway/s3_stores.h"
 #include "tools/bench/process_usage.h"
 #include "tools/bench/timed_work.h"
@@ -65,11 +67,14 @@ class GatewayBench {
     };
     for (const auto& store : stores_.all())
       TRY_VOID(S3Connection(store).ask({.method = "PUT", .path = std::string(kBenchBucket)}));
-    for (const bool put : {true, false})
-      if (wanted("large")) TRY_VOID(compare(kLargeObjects, put));
+    if (wanted("large"))
+      TRY_VOID(compare(kLargeObjects, true));
+    else if (wanted("large-get") || wanted("range"))
+      TRY_VOID(store_large_objects());
+    if (wanted("large") || wanted("large-get")) TRY_VOID(large_gets(wanted("large")));
     for (const bool put : {true, false})
       if (wanted("small")) TRY_VOID(compare(kSmallObjects, put));
-    if (wanted("range")) TRY_VOID(ranges(wanted("large")));
+    if (wanted("range")) TRY_VOID(ranges());
     if (wanted("keys")) TRY_VOID(measure_keys(stores_));
     if (wanted("growth")) TRY_VOID(growth(options.keys));
     if (wanted("conditional")) TRY_VOID(conditional_writes());
@@ -122,41 +127,64 @@ class GatewayBench {
     return timed.seconds;
   }
 
-  Result<void> compare(const ObjectShape& shape, bool put) {
+  static double median(std::vector<double> values) {
+    std::ranges::sort(values);
+    return values[values.size() / 2];
+  }
+
+  Result<void> store_large_objects() {
+    for (const auto& store : stores_.all()) TRY_VOID(over_s3(store, kLargeObjects, true, 0));
+    return {};
+  }
+
+  Result<void> large_gets(bool put_in_each_round) {
+    if (!put_in_each_round) TRY_VOID(natively(kLargeObjects, true, 0));
+    TRY(relay, PlainRelay::start(cluster_.directory() / "baseline", content_,
+                                 kLargeObjects.threads * kLargeObjects.each));
+    return compare(kLargeObjects, false, put_in_each_round ? stores_.rounds() : 1, relay.get());
+  }
+
+  // The rounds use so many `sets` of objects in turn.
+  Result<void> compare(const ObjectShape& shape, bool put, uint32_t sets = UINT32_MAX,
+                       const PlainRelay* relay = nullptr) {
     std::vector<double> native;
-    TRY(seconds,
-        stores_.take_turns([&](const nodes::S3Endpoint& store,
-                               uint32_t round) { return over_s3(store, shape, put, round); },
-                           [&](uint32_t round) -> Result<void> {
-                             TRY(taken, natively(shape, put, round));
-                             native.push_back(taken);
-                             return {};
-                           }));
-    std::ranges::sort(native);
-    const double of_native = native[native.size() / 2] / seconds.front();
+    std::vector<double> plain;
+    const auto in_store = [&](const nodes::S3Endpoint& store, uint32_t round) {
+      return over_s3(store, shape, put, round % sets);
+    };
+    const auto beside = [&](uint32_t round) -> Result<void> {
+      TRY(taken, natively(shape, put, round % sets));
+      native.push_back(taken);
+      if (relay == nullptr) return {};
+      TRY(relayed, in_store({relay->address(), stores_.gateway().key}, round));
+      plain.push_back(relayed);
+      return {};
+    };
+    TRY(seconds, stores_.take_turns(in_store, beside));
+    const double of_native = median(native) / seconds.front();
     const double rate = shape.objects() / seconds.front();
     const double mib = rate * static_cast<double>(shape.bytes) / limits::kMiB;
     const char* operation = put ? "put" : "get";
-    stores_.report({{"operation", operation},
-                    {"bytes_each", shape.bytes},
-                    {"threads", shape.threads},
-                    {"per_s", rate},
-                    {"mib_per_s", mib},
-                    {"ratio_to_native", of_native}},
-                   fmt::format("{} {}, {} threads: {:.0f}/s, {:.0f} MiB/s, {:.2f} of native",
-                               operation, shape.name, shape.threads, rate, mib, of_native),
-                   seconds);
+    nlohmann::json row = {{"operation", operation},   {"bytes_each", shape.bytes},
+                          {"threads", shape.threads}, {"per_s", rate},
+                          {"mib_per_s", mib},         {"ratio_to_native", of_native}};
+    std::string line = fmt::format("{} {}, {} threads: {:.0f}/s, {:.0f} MiB/s, {:.2f} of native",
+                                   operation, shape.name, shape.threads, rate, mib, of_native);
+    if (relay != nullptr) {
+      const double of_baseline = median(plain) / seconds.front();
+      row["ratio_to_baseline"] = of_baseline;
+      line += fmt::format(", {:.2f} of the baseline", of_baseline);
+    }
+    stores_.report(std::move(row), std::move(line), seconds);
     return {};
   }
 
   // Anywhere in the large objects of the first round. No range comes twice, so the gateway's cache
   // has none of them.
-  Result<void> ranges(bool stored) {
+  Result<void> ranges() {
     constexpr uint64_t kBytes = 64 * limits::kKiB;
     constexpr uint32_t kRanges = 2000;
     const ObjectShape& shape = kLargeObjects;
-    for (const auto& store : stores_.all())
-      if (!stored) TRY_VOID(over_s3(store, shape, true, 0));
     TRY(seconds, stores_.take_turns([&](const nodes::S3Endpoint& store, uint32_t round) {
       return stores_.in_threads(store, 1, [&](S3Connection& connection, uint32_t) -> Result<void> {
         Random random(round + 1);
@@ -197,8 +225,7 @@ class GatewayBench {
       TRY(seconds, list_all_keys(stores_, stores_.gateway(), "grown-", to));
       times.push_back(seconds);
     }
-    std::ranges::sort(times);
-    return static_cast<double>(to) / times[times.size() / 2];
+    return static_cast<double>(to) / median(times);
   }
 
   Result<void> growth(uint64_t keys) {

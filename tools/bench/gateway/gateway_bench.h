@@ -17,8 +17,9 @@ namespace dogfs::tool {
 
 class Output;
 
-inline constexpr std::array<std::string_view, 7> kGatewayParts = {
-    "large", "small", "range", "keys", "growth", "conditional", "crowd"};
+// "large-get" is the second half of "large", on objects that are put once.
+inline constexpr std::array<std::string_view, 8> kGatewayParts = {
+    "large", "large-get", "small", "range", "keys", "growth", "conditional", "crowd"};
 
 struct GatewayBenchOptions {
   std::filesystem::path directory;              // empty: a temporary one
