@@ -260,6 +260,9 @@ Task<Result<void>> FileReader::deliver(Part& part) {
     CO_TRY(plain, decrypt(*part.piece, std::move(stored)));
     const size_t length = plain.size();
     if (length == 0) continue;
+    // Decrypted bytes are not gathered: they are a second copy, and are in the CPU's cache now.
+    series_.more_at_hand =
+        part.extent && !part.piece->sealed && &stored != &part.bytes->pieces.back();
     CO_TRY_VOID(co_await sink_.write(std::move(plain)));
     result_.bytes += length;
     rest_ = range_behind(rest_, length);

@@ -21,6 +21,7 @@ namespace dogfs::nodes {
 struct ReadSeries {
   BlockCheck check;                      // of what is delivered
   std::optional<uint64_t> reached = {};  // the stored offset of the part that was delivered last
+  bool more_at_hand = false;  // if the sink's present write succeeds, another follows at once
 };
 
 class FileReader {

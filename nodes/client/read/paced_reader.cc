@@ -1,6 +1,8 @@
 #include "nodes/client/read/paced_reader.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
@@ -85,17 +87,22 @@ Task<Result<void>> PacedReader::read_round() {
 }
 
 Task<Result<void>> PacedReader::write(Buffer bytes) {
-  const size_t size = bytes.size();
-  CO_TRY(taken, co_await sink_.offer(bytes));
-  result_.bytes += taken;
-  if (taken < size && !last_chance_) last_chance_ = !(co_await pin_once()).has_value();
-  if (taken < size && last_chance_) {
-    CO_TRY_VOID(co_await sink_.take_all(bytes.slice(taken, size - taken)));
-    result_.bytes += size - taken;
-    co_return Result<void>();
-  }
-  interrupted_ = taken < size;
+  gathered_.push(std::move(bytes));
+  if (series_.more_at_hand) co_return Result<void>();
+  const size_t size = gathered_.size();
+  const auto offered = co_await sink_.offer(gathered_);
+  result_.bytes += size - gathered_.size();
+  // Mutant M5100: bytes that the sink has left are offered again in the next round.
+  const std::vector<Buffer> left = MUTANT("M5100") ? PieceQueue(gathered_).take(gathered_.size())
+                                                   : gathered_.take(gathered_.size());
+  if (!offered || left.empty()) co_return offered;
+  if (!last_chance_) last_chance_ = !(co_await pin_once()).has_value();
+  interrupted_ = !last_chance_;
   if (interrupted_) co_return fail(Code::kClosed, "the sink has ended the round");
+  for (const Buffer& piece : left) {
+    CO_TRY_VOID(co_await sink_.take_all(piece));
+    result_.bytes += piece.size();
+  }
   co_return Result<void>();
 }
 

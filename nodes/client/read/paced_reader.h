@@ -37,6 +37,7 @@ class PacedReader final : private ByteSink {
   const GetOptions& options_;
   const uint64_t length_;
   ReadSeries series_;
+  PieceQueue gathered_;  // the cells of one part, which the sink gets together
   FilePin pin_;
   const bool needs_pin_;  // inline bytes have come with the places
   bool pin_tried_ = false;

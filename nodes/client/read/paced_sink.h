@@ -7,6 +7,7 @@
 #include "core/base/error.h"
 #include "core/ec/stripe.h"
 #include "core/env/task.h"
+#include "nodes/client/api/piece_queue.h"
 
 namespace dogfs::nodes {
 
@@ -15,9 +16,9 @@ class PacedSink {
   virtual ~PacedSink() = default;
   // Waits until it can take bytes. Gives how many of `rest` to fetch now; at least one.
   virtual Task<Result<uint64_t>> next_round(ec::ByteRange rest) = 0;
-  // Gives how many of the bytes it took. Fewer than all end the round: the get drops the bytes that
-  // it has fetched, and fetches them again later.
-  virtual Task<Result<size_t>> offer(Buffer bytes) = 0;
+  // Takes bytes from the front. Bytes that it leaves end the round: the get drops all that it has
+  // fetched, and fetches them again later.
+  virtual Task<Result<void>> offer(PieceQueue& bytes) = 0;
   // Takes all bytes, however long that lasts, and the round goes on: they cannot be fetched again.
   virtual Task<Result<void>> take_all(Buffer bytes) = 0;
 };

@@ -8,6 +8,9 @@ namespace {
 // Checksums and encryption work on such units, so shorter rounds would cost as much.
 constexpr uint64_t kRoundUnit = 32 * limits::kKiB;
 constexpr uint64_t kRoundBytesMax = limits::kMiB;
+// Each write ends with a short packet and wakes the client, so cells are written together. Longer
+// writes would keep other connections waiting.
+constexpr size_t kGatheredBytesMax = limits::kMiB;
 // An answer up to this length is fetched at once.
 constexpr uint64_t kShortAnswerMax = 2 * limits::kMiB;
 
@@ -79,27 +82,23 @@ Task<Result<void>> Download::reserve(uint64_t bytes) {
   }
 }
 
-Task<Result<size_t>> Download::offer(Buffer bytes) {
+Task<Result<void>> Download::offer(PieceQueue& bytes) {
   if (!first_offer_) first_offer_ = env_.now();
-  if (streams_ && memory_.others_wait() && env_.now() - *first_offer_ >= kStreamTurn) co_return 0;
-  size_t taken = 0;
-  while (taken < bytes.size()) {
-    const size_t left = bytes.size() - taken;
+  while (const size_t left = bytes.size()) {
+    if (streams_ && memory_.others_wait() && env_.now() - *first_offer_ >= kStreamTurn) break;
     if (room_ < std::min<size_t>(left, kRoundUnit)) CO_TRY_VOID(co_await await_room(patience_));
     if (room_ == 0) break;
-    const size_t length = std::min(room_, left);
+    const size_t length = std::min({room_, left, kGatheredBytesMax});
     const bool cut = length > 1 && env_.buggify("a download ends its round early");
-    const Buffer piece = bytes.slice(taken, cut ? length / 2 : length);
-    CO_TRY_VOID(co_await send(piece));
-    taken += piece.size();
+    CO_TRY_VOID(co_await send(bytes.take(cut ? length / 2 : length)));
     if (cut) break;
   }
-  co_return taken;
+  co_return Result<void>();
 }
 
 Task<Result<void>> Download::write(Buffer bytes) {
   memory_.shrink(kept_);
-  return send(std::move(bytes));
+  return send({std::move(bytes)});
 }
 
 Task<Result<void>> Download::await_room(std::optional<Duration> patience) {
@@ -116,19 +115,21 @@ Task<Result<void>> Download::await_room(std::optional<Duration> patience) {
   co_return Result<void>();
 }
 
-Task<Result<void>> Download::send(Buffer bytes) {
+Task<Result<void>> Download::send(std::vector<Buffer> pieces) {
   if (!exchange_.answered())
     CO_TRY_VOID(co_await (answer_.chunked ? exchange_.begin_chunks(answer_.response)
                                           : exchange_.begin(answer_.response, answer_.length)));
-  room_ -= std::min(room_, bytes.size());
-  sent_ += bytes.size();
+  for (const Buffer& piece : pieces) {
+    room_ -= std::min(room_, piece.size());
+    sent_ += piece.size();
+  }
   if (sent_ >= 2 * window_) {
     if (waited_ < kDownloadPatience) window_ = std::min(2 * window_, kSendWindowMax);
     sent_ = 0;
     waited_ = {};
     if (streams_) patience_ = kDownloadPatience;
   }
-  co_return co_await exchange_.write(std::move(bytes));
+  co_return co_await exchange_.write_pieces(std::move(pieces));
 }
 
 }  // namespace dogfs::nodes

@@ -4,6 +4,8 @@
 // and holds no memory between them. The answer begins with the first bytes, so until then an error
 // can be answered instead. Owned by a handler, for one answer.
 
+#include <vector>
+
 #include "nodes/client/read/paced_sink.h"
 #include "nodes/gateway/http/http_exchange.h"
 
@@ -25,8 +27,8 @@ class Download final : public PacedSink {
 
   // kClosed: the client is gone; kUnavailable, only before the answer has begun: no memory.
   Task<Result<uint64_t>> next_round(ec::ByteRange rest) override;
-  Task<Result<size_t>> offer(Buffer bytes) override;
-  Task<Result<void>> take_all(Buffer bytes) override { return send(std::move(bytes)); }
+  Task<Result<void>> offer(PieceQueue& bytes) override;
+  Task<Result<void>> take_all(Buffer bytes) override { return send({std::move(bytes)}); }
   // For a few bytes between files. It takes all of them.
   Task<Result<void>> write(Buffer bytes);
 
@@ -35,7 +37,7 @@ class Download final : public PacedSink {
   uint64_t round_length(ec::ByteRange rest) const;
   Task<Result<void>> reserve(uint64_t bytes);
   Task<Result<void>> await_room(std::optional<Duration> patience);
-  Task<Result<void>> send(Buffer bytes);
+  Task<Result<void>> send(std::vector<Buffer> pieces);
 
   Env& env_;
   HttpExchange& exchange_;

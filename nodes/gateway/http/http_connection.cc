@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
+#include <vector>
 
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/error.hpp>
@@ -47,6 +49,40 @@ std::optional<http::Refusal> framing_refusal(error_code error, const RequestCode
     return {{414, "The target of the request is too long"}};
   return {{431, "The headers of the request are too long"}};
 }
+
+// The rest of a head and a body that are being written. It shortens the body's pieces as they go.
+class UnsentBytes {
+ public:
+  UnsentBytes(std::string_view head, std::span<Buffer> body) : head_(head), body_(body) {}
+
+  // For one write; none of the buffers is empty. Valid until the next call.
+  std::span<const asio::const_buffer> next() {
+    size_t count = 0;
+    if (!head_.empty()) next_[count++] = {head_.data(), head_.size()};
+    for (auto piece = body_.begin(); piece != body_.end() && count < next_.size(); ++piece)
+      if (!piece->empty()) next_[count++] = {piece->data(), piece->size()};
+    return std::span(next_).first(count);
+  }
+
+  // Gives how many of the bytes belonged to the body.
+  size_t drop(size_t bytes) {
+    const size_t of_body = bytes - std::min(bytes, head_.size());
+    head_.remove_prefix(bytes - of_body);
+    for (size_t left = of_body; left > 0;) {
+      Buffer& piece = body_.front();
+      const size_t sent = std::min(left, piece.size());
+      left -= sent;
+      piece = piece.suffix(sent);
+      if (piece.empty()) body_ = body_.subspan(1);
+    }
+    return of_body;
+  }
+
+ private:
+  std::string_view head_;
+  std::span<Buffer> body_;
+  std::array<asio::const_buffer, Stream::kGatherMax> next_;
+};
 
 }  // namespace
 
@@ -302,7 +338,9 @@ Task<Result<void>> HttpConnection::answer(HttpResponse response, std::string bod
       request_.method == "HEAD" || response.status == 204 || response.status == 304;
   std::string head = head_of(response, body.size());
   if (memory_) memory_->charge(body.capacity());
-  co_return co_await send(std::move(head), bodiless ? Buffer() : Buffer::take(std::move(body)));
+  std::vector<Buffer> pieces;
+  if (!bodiless && !body.empty()) pieces.push_back(Buffer::take(std::move(body)));
+  co_return co_await send(std::move(head), std::move(pieces));
 }
 
 Task<Result<void>> HttpConnection::begin(HttpResponse response, uint64_t length) {
@@ -330,13 +368,14 @@ Task<Result<void>> HttpConnection::end() {
   return send(std::exchange(head_, {}), {});
 }
 
-Task<Result<void>> HttpConnection::write(Buffer bytes) {
-  if (bytes.size() > answer_left_)
+Task<Result<void>> HttpConnection::write_pieces(std::vector<Buffer> pieces) {
+  size_t size = 0;
+  for (const Buffer& piece : pieces) size += piece.size();
+  if (size > answer_left_)
     co_return fail(Code::kInvalid, "the answer is longer than its Content-Length");
-  const size_t size = bytes.size();
   const bool chunk = sends_chunks_ && size > 0;
   if (chunk) head_ += fmt::format("{:x}\r\n", size);
-  CO_TRY_VOID(co_await send(std::exchange(head_, {}), std::move(bytes)));
+  CO_TRY_VOID(co_await send(std::exchange(head_, {}), std::move(pieces)));
   if (chunk) head_ = "\r\n";  // goes out with the next bytes
   answer_left_ -= size;
   co_return Result<void>();
@@ -368,20 +407,17 @@ size_t HttpConnection::slow_clients() const {
   }));
 }
 
-Task<Result<void>> HttpConnection::send(std::string head, Buffer body) {
-  std::array buffers = {asio::const_buffer(head.data(), head.size()),
-                        asio::const_buffer(body.data(), body.size())};
+Task<Result<void>> HttpConnection::send(std::string head, std::vector<Buffer> body) {
+  UnsentBytes unsent(head, body);
   const auto note_sent = [&](size_t bytes) {
     moved(bytes);
     unflushed_ += bytes;
-    const size_t of_head = std::min(bytes, buffers[0].size());
-    buffers[0] += of_head;
-    buffers[1] += bytes - of_head;
-    server_.totals_.sent_bytes += bytes - of_head;
+    server_.totals_.sent_bytes += unsent.drop(bytes);
   };
   // Only the last piece of an answer: between the others, further connections get their turn.
-  if (body.size() >= answer_left_) note_sent(stream_.write_at_once(buffers));
-  while (asio::buffer_size(buffers) > 0) {
+  if (asio::buffer_size(unsent.next()) - head.size() >= answer_left_)
+    note_sent(stream_.write_at_once(unsent.next()));
+  for (auto buffers = unsent.next(); !buffers.empty(); buffers = unsent.next()) {
     const ClientWait limit(*this, kAnswerPause);
     const auto [error, bytes] = co_await stream_.async_write_some(buffers, kErrorAsValue);
     broken_ = broken_ || error.failed();

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/env/env.h"
 #include "core/env/event.h"
@@ -32,7 +33,8 @@ class HttpConnection final : public HttpExchange {
   bool takes_chunks() const override { return !http_1_0_; }
   Task<Result<void>> begin_chunks(HttpResponse response) override;
   Task<Result<void>> end() override;
-  Task<Result<void>> write(Buffer bytes) override;
+  Task<Result<void>> write(Buffer bytes) override { return write_pieces({std::move(bytes)}); }
+  Task<Result<void>> write_pieces(std::vector<Buffer> pieces) override;
   Task<Result<Buffer>> read(size_t max) override;
   Task<> hold(Duration time) override;
   Task<Result<size_t>> await_room(size_t unsent_max, std::optional<Duration> patience) override;
@@ -56,7 +58,7 @@ class HttpConnection final : public HttpExchange {
   void moved(uint64_t bytes);
   Task<bool> drop_body();
   Task<> flush();
-  Task<Result<void>> send(std::string head, Buffer body);
+  Task<Result<void>> send(std::string head, std::vector<Buffer> body);
   void begin_request(HttpRequest request);
   std::string head_of(const HttpResponse& response, std::optional<uint64_t> length) const;
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/env/network.h"
 #include "core/http/headers.h"
@@ -99,6 +100,8 @@ class HttpExchange : public ByteSource, public ByteSink {
   // Begins an answer of unknown length, if takes_chunks(). Without end() the connection is closed.
   virtual Task<Result<void>> begin_chunks(HttpResponse response) = 0;
   virtual Task<Result<void>> end() = 0;
+  // As write() for each piece, with fewer system calls and fuller packets.
+  virtual Task<Result<void>> write_pieces(std::vector<Buffer> pieces) = 0;
   // An answer was begun.
   virtual bool answered() const = 0;
   // Waits until write() can take bytes at once, and gives about how many; 0 when `patience` has run

@@ -135,12 +135,13 @@ class RemovingSink final : public PacedSink {
     }
     co_return std::min(rest.length, plan_.round_bytes);
   }
-  Task<Result<size_t>> offer(Buffer bytes) override {
+  Task<Result<void>> offer(PieceQueue& bytes) override {
+    ++offers;
     const bool first = received.empty();
     if (first && plan_.removes) CO_TRY_VOID(co_await client_.remove("/f", false, true));
     const size_t taken = std::min(bytes.size(), first ? plan_.first_bytes : SIZE_MAX);
-    received += bytes.text().substr(0, taken);
-    co_return taken;
+    for (const Buffer& piece : bytes.take(taken)) received += piece.text();
+    co_return Result<void>();
   }
   Task<Result<void>> take_all(Buffer bytes) override {
     received += bytes.text();
@@ -149,6 +150,7 @@ class RemovingSink final : public PacedSink {
 
   metadata::FileHandle file;
   std::string received;
+  int offers = 0;
 
  private:
   Env& env_;
@@ -161,6 +163,7 @@ struct PacedGet {
   RemovingSink::Plan plan;
   bool whole = false;
   uint64_t log_entries = 0;
+  int offers = 0;
 };
 
 Task<> put_and_get(Env& env, Client& client, PacedGet& get) {
@@ -172,6 +175,7 @@ Task<> put_and_get(Env& env, Client& client, PacedGet& get) {
   sink.file = {before->attributes.home, before->attributes.id};
   const auto got = co_await client.get("/f", sink, {.hold = true});
   get.whole = got && sink.received == get.content;
+  get.offers = sink.offers;
   if (const auto after = co_await client.stat("/"))
     get.log_entries = after->position.value - before->position.value;
 }
@@ -194,6 +198,15 @@ TEST_CASE("a fast download of a small file writes no log entry") {
   const PacedGet get = paced_get(8 * limits::kMiB, {.removes = false});
   CHECK(get.whole);
   CHECK_EQ(get.log_entries, 0);
+}
+
+TEST_CASE("a download gets the cells of a part together, and the rest of them after a cut") {
+  const PacedGet whole = paced_get(limits::kMiB, {.removes = false});
+  CHECK(whole.whole);
+  CHECK_EQ(whole.offers, 1);
+  const PacedGet cut = paced_get(limits::kMiB, {.first_bytes = 300'001, .removes = false});
+  CHECK(cut.whole);
+  CHECK_EQ(cut.offers, 2);
 }
 
 Task<> check_overlapping_parts(Env& env, std::string last, bool& sound) {

@@ -53,11 +53,12 @@ class EntrySink final : public PacedSink {
     if (!begun_) length_ = rest.length;
     return download_.next_round(rest);
   }
-  Task<Result<size_t>> offer(Buffer bytes) override {
+  Task<Result<void>> offer(PieceQueue& bytes) override {
     CO_TRY_VOID(co_await begin());
-    CO_TRY(taken, co_await download_.offer(bytes));
-    sum_->add(bytes.text().substr(0, taken));
-    co_return taken;
+    PieceQueue offered = bytes;
+    CO_TRY_VOID(co_await download_.offer(bytes));
+    for (const Buffer& sent : offered.take(offered.size() - bytes.size())) sum_->add(sent.text());
+    co_return Result<void>();
   }
   Task<Result<void>> take_all(Buffer bytes) override {
     CO_TRY_VOID(co_await begin());
