@@ -3,16 +3,20 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <functional>
 #include <map>
 #include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/thread_work.h"
 #include "nodes/chunk/chunk_node.h"
+#include "nodes/gateway/gateway.h"
 #include "nodes/metadata/metadata_node.h"
 #include "sim/run/cluster/keyring.h"
 #include "sim/run/runner/costs/single_requests.h"
 #include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/workloads/objects/gateway_connection.h"
+#include "sim/run/workloads/objects/object_client.h"
 #include "sim/world/host.h"
 
 namespace dogfs::sim {
@@ -66,7 +70,8 @@ class RequestRun {
   Result<std::vector<RequestRow>> run() {
     stage_.cluster().start();
     stage_.world().run_for(kUntilServersRegister);
-    if (stage_.perform("counts the work of requests", [this](Desk desk) { return work(desk); }))
+    if (stage_.perform("counts the work of requests", [this](Desk desk) { return work(desk); }) &&
+        (stage_.cluster().shape().users || count_gateway()))
       return std::move(rows_);
     return fail(Code::kCorrupt, "{}", stage_.violations().kept().front().text);
   }
@@ -94,22 +99,67 @@ class RequestRun {
     const bool as_user = stage_.cluster().shape().users;
     CO_TRY_VOID(co_await (as_user ? requests.prepare_for_user() : requests.prepare()));
     for (const SingleRequests::Kind& kind :
-         as_user ? SingleRequests::user_kinds() : SingleRequests::kinds()) {
-      CO_TRY_VOID(co_await requests.repeat(kind));  // connections and shard files are opened
-      co_await desk.env.sleep(kIdleFor);
-      work_ = {};
-      co_await desk.env.sleep(kIdleFor);
-      const WorkByPart idle = std::exchange(work_, {});
-      std::vector<WorkByPart> rounds(kCountedRounds);
-      for (WorkByPart& round : rounds) {
-        const Instant begun = desk.env.now();
-        CO_TRY_VOID(co_await requests.repeat(kind));
-        co_await desk.env.sleep(kUntilMessagesArrive);
-        round = take_work(idle, std::chrono::duration<double>(desk.env.now() - begun) / kIdleFor);
-      }
-      add_rows(kind, std::move(rounds));
-    }
+         as_user ? SingleRequests::user_kinds() : SingleRequests::kinds())
+      CO_TRY_VOID(co_await count(desk.env, kind, [&] { return requests.repeat(kind); }));
     co_return Result<void>();
+  }
+
+  Task<Result<void>> count(Env& env, SingleRequests::Kind kind,
+                           std::function<Task<Result<void>>()> repeat) {
+    CO_TRY_VOID(co_await repeat());  // connections and shard files are opened
+    co_await env.sleep(kIdleFor);
+    work_ = {};
+    co_await env.sleep(kIdleFor);
+    const WorkByPart idle = std::exchange(work_, {});
+    std::vector<WorkByPart> rounds(kCountedRounds);
+    for (WorkByPart& round : rounds) {
+      const Instant begun = env.now();
+      CO_TRY_VOID(co_await repeat());
+      co_await env.sleep(kUntilMessagesArrive);
+      round = take_work(idle, std::chrono::duration<double>(env.now() - begun) / kIdleFor);
+    }
+    add_rows(kind, std::move(rounds));
+    co_return Result<void>();
+  }
+
+  // The gateway takes the client's part. It starts last, so that it disturbs no other row.
+  bool count_gateway() {
+    Host& host = stage_.cluster().add_gateway();
+    parts_.erase(stage_.world().host("operator").id());
+    parts_[host.id()] = kClientPart;
+    const Address address = stage_.cluster().gateway_address(host.name());
+    host.set_main([this, address](Env& env) { return serve_gateway(env, address); });
+    host.boot();
+    stage_.world().run_for(kIdleFor);
+    return stage_.demand(Oracle::kLiveness, "counts the work of an S3 get",
+                         [&](Desk desk) { return count_s3_get(desk, address); });
+  }
+
+  Task<> serve_gateway(Env& env, Address address) {
+    nodes::GatewayOptions options;
+    options.listen = std::move(address);
+    options.client = stage_.cluster().client_options();
+    options.s3.keys = {access_key_of(model::Who::kRoot)};
+    nodes::Gateway gateway(env, std::move(options));
+    (void)co_await gateway.run();
+  }
+
+  Task<Result<void>> count_s3_get(Desk desk, Address gateway) {
+    const auto kinds = SingleRequests::kinds();
+    auto kind = *std::ranges::find(kinds, "large-get", &SingleRequests::Kind::name);
+    kind.name = "s3-large-get";
+    CO_TRY_VOID(co_await desk.client.make_directory("/bucket", true, {}));
+    CO_TRY_VOID(co_await desk.client.rename(std::string(kind.path), "/bucket/large"));
+    GatewayConnection connection(desk.env, std::move(gateway));
+    co_return co_await count(desk.env, kind, [&] { return s3_get(connection, kind.bytes); });
+  }
+
+  static Task<Result<void>> s3_get(GatewayConnection& connection, uint64_t bytes) {
+    CO_TRY(answer, co_await connection.ask({.path = "/bucket/large"},
+                                           access_key_of(model::Who::kRoot), 0s));
+    if (answer.body.size() == bytes) co_return Result<void>();
+    co_return fail(Code::kCorrupt, "status {} and {} of {} bytes", answer.status,
+                   answer.body.size(), bytes);
   }
 
   WorkByPart take_work(const WorkByPart& idle, double idle_share) {
