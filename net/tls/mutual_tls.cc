@@ -68,7 +68,7 @@ Result<std::unique_ptr<TlsSocket>> MutualTls::wrap(Stream stream,
   SSL* const session = SSL_new(context_.get());
   CHECK(session != nullptr);
   (accepts ? SSL_set_accept_state : SSL_set_connect_state)(session);
-  return std::make_unique<TlsSocket>(operations_, std::move(stream), session,
+  return std::make_unique<TlsSocket>(operations_, std::move(stream), session, memory_,
                                      [](const std::string&) {});
 }
 

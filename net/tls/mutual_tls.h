@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "core/env/network.h"
+#include "net/tls/tls_memory.h"
 
 struct ssl_ctx_st;
 
@@ -34,6 +35,7 @@ class MutualTls {
   Operations& operations_;
   std::shared_ptr<const TlsIdentity> identity_;  // for which the context was made
   std::shared_ptr<ssl_ctx_st> context_;
+  std::shared_ptr<TlsMemory> memory_ = std::make_shared<TlsMemory>();
 };
 
 }  // namespace dogfs::net

@@ -124,8 +124,8 @@ Stream TlsServer::secure(Stream stream) {
   CHECK(session != nullptr);
   SSL_set_accept_state(session);
   const auto failed = [this](const std::string& why) { env_.log().debug("tls: {}", why); };
-  return {env_.operations(),
-          std::make_unique<TlsSocket>(env_.operations(), std::move(stream), session, failed)};
+  return {env_.operations(), std::make_unique<TlsSocket>(env_.operations(), std::move(stream),
+                                                         session, memory_, failed)};
 }
 
 Result<void> TlsClient::load(const std::string& authorities) {
@@ -161,8 +161,8 @@ Stream TlsClient::secure(Stream stream) {
     SSL_set_tlsext_host_name(session, host_.c_str());
   }
   const auto failed = [this](std::string why) { failure_ = std::move(why); };
-  return {env_.operations(),
-          std::make_unique<TlsSocket>(env_.operations(), std::move(stream), session, failed)};
+  return {env_.operations(), std::make_unique<TlsSocket>(env_.operations(), std::move(stream),
+                                                         session, memory_, failed)};
 }
 
 }  // namespace dogfs::net

@@ -9,6 +9,7 @@
 
 #include "core/env/env.h"
 #include "core/env/network.h"
+#include "net/tls/tls_memory.h"
 
 struct evp_pkey_st;
 struct ssl_ctx_st;
@@ -45,6 +46,7 @@ class TlsServer {
   int64_t expires_ = 0;
   bool expiry_logged_ = false;
   std::shared_ptr<ssl_ctx_st> context_;
+  std::shared_ptr<TlsMemory> memory_ = std::make_shared<TlsMemory>();
 };
 
 class TlsClient {
@@ -68,6 +70,7 @@ class TlsClient {
   std::optional<int64_t> expires_;
   std::string failure_;
   std::shared_ptr<ssl_ctx_st> context_;
+  std::shared_ptr<TlsMemory> memory_ = std::make_shared<TlsMemory>();
 };
 
 }  // namespace dogfs::net

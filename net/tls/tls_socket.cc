@@ -1,25 +1,68 @@
 #include "net/tls/tls_socket.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
+#include <utility>
 #include <vector>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
 #include "core/base/check.h"
+#include "core/base/thread_work.h"
+#include "net/tls/tls_carrier.h"
 
 namespace dogfs::net {
 namespace {
 
 constexpr size_t kRecordBytes = SSL3_RT_MAX_PLAIN_LENGTH;
-// Bytes of one read or write of the stream. A burst saves system calls and stays in the processor's
-// cache; a connection has such buffers only while a long transfer lasts.
-constexpr size_t kHandshakeInputBytes = 2 << 10;
-constexpr size_t kQuietBytes = 17 << 10;
-constexpr size_t kBurstBytes = 256 << 10;
-// A peer that provokes alerts and never reads them ends its connection here.
-constexpr size_t kUnsentBytesMax = 2 * kBurstBytes;
+// The records of a burst share a system call. A burst holds a frame of 512 KiB with its header.
+constexpr size_t kBurstBytes = (512 << 10) + kRecordBytes;
+static_assert(kBurstBytes + kRecordBytes <= TlsMemory::kBlockBytes);
+// Of one read of the carrier. They are still in the processor's cache when they are decrypted.
+constexpr size_t kInputBytesMax = 129 << 10;
+constexpr size_t kInputAheadBytes = 2 << 10;
+// Then the loop's other work gets its turn, even if the peer's records hold no data.
+constexpr int kReadsInTurnMax = 5;
+
+std::unique_ptr<TlsCarrier> carrier_of(Stream stream) {
+  std::unique_ptr<TlsCarrier> carrier(dynamic_cast<TlsCarrier*>(stream.release().release()));
+  CHECK(carrier != nullptr, "TLS needs a plain stream of the real network");
+  return carrier;
+}
+
+// Cuts the pieces of a write into the contents of records.
+class RecordCutter {
+ public:
+  explicit RecordCutter(std::span<const asio::const_buffer> pieces) : later_(pieces) { take(0); }
+
+  bool done() const { return piece_.size() == 0; }
+
+  // Short pieces share a record, since a record costs more than their copy. Before a piece of whole
+  // records that would save none.
+  asio::const_buffer next() {
+    if (piece_.size() >= kRecordBytes || later_.empty() || later_[0].size() % kRecordBytes == 0)
+      return take(kRecordBytes);
+    size_t size = 0;
+    while (size < kRecordBytes && !done())
+      size += asio::buffer_copy(asio::buffer(joined_) + size, take(kRecordBytes - size));
+    thread_work.copied_bytes += size;
+    return {joined_.data(), size};
+  }
+
+ private:
+  asio::const_buffer take(size_t size_max) {
+    const asio::const_buffer taken = asio::buffer(piece_, size_max);
+    for (piece_ += taken.size(); done() && !later_.empty(); later_ = later_.subspan(1))
+      piece_ = later_[0];
+    return taken;
+  }
+
+  asio::const_buffer piece_;
+  std::span<const asio::const_buffer> later_;
+  std::array<char, kRecordBytes> joined_;
+};
 
 std::string der_of(const X509* certificate) {
   std::string der(static_cast<size_t>(std::max(i2d_X509(certificate, nullptr), 0)), '\0');
@@ -38,57 +81,66 @@ std::string take_tls_error() {
   return reason == nullptr ? "an unknown error of TLS" : reason;
 }
 
-// OpenSSL reads from `input` and writes to `output`, and never waits.
+// OpenSSL calls give_input() and take_output(), which never wait.
 struct TlsSocket::State : std::enable_shared_from_this<State> {
-  State(Operations& o, Stream s, SSL* session)
-      : operations(o), ssl(session, SSL_free), stream(std::move(s)) {
+  State(Operations& o, Stream stream, SSL* session, std::shared_ptr<TlsMemory> shared)
+      : operations(o),
+        memory(std::move(shared)),
+        ssl(session, SSL_free),
+        carrier(carrier_of(std::move(stream))) {
     BIO* const buffers = BIO_new(buffer_method());
     CHECK(buffers != nullptr);
     BIO_set_data(buffers, this);
     BIO_set_init(buffers, 1);
     SSL_set_bio(session, buffers, buffers);
-    SSL_set_mode(session, SSL_MODE_RELEASE_BUFFERS);
   }
+  ~State() { memory->forget(ssl.get()); }
 
   static const BIO_METHOD* buffer_method();
   static int give_input(BIO* bio, char* into, size_t room, size_t* count);
   static int take_output(BIO* bio, const char* from, size_t size, size_t* count);
 
   void advance();
+  void report_taken();
+  void enter_openssl();
+  void shake_hands();
   void decrypt();
-  void encrypt();
+  size_t encrypt(std::span<const asio::const_buffer> pieces);
   bool succeeded(int result);
+  bool can_receive() const { return reads_left > 0 && !read_error && carrier->may_have_bytes(); }
+  void receive(size_t asked);
+  void await_input();
+  std::span<const char> send_at_once(std::span<const char> last);
   void send();
   void sent(error_code error, size_t count);
-  void receive();
   void end(error_code error) { read_error = write_error = error; }
 
   Operations& operations;
+  std::shared_ptr<TlsMemory> memory;
   std::unique_ptr<SSL, decltype(&SSL_free)> ssl;
-  std::unique_ptr<char[]> input;
-  size_t input_size = 0;
-  size_t input_begin = 0;
-  size_t input_end = 0;
-  std::string output;
-  std::string wire;  // lent to the stream; empty when nothing is being sent
-  size_t wire_begin = 0;
-  Stream stream;  // closed before the buffers go
+  Ciphertext input{*memory};
+  Ciphertext output{*memory};
+  std::string later_output;  // OpenSSL's own messages, while `output` is lent to the carrier
+  std::unique_ptr<TlsCarrier> carrier;  // closed before the buffers go
   std::function<void(std::string)> failed;
   std::string failure;
   // Apart, so that a peer's last words can be read after a write has failed.
   error_code read_error;
   error_code write_error;
   bool established = false;
-  bool receiving = false;
+  bool awaits_input = false;
+  bool output_lent = false;
+  bool ends_burst = false;  // true of the record that OpenSSL writes now
+  int reads_left = 0;
 
   OperationRef shaker;
   OperationRef reader;
-  asio::mutable_buffer into;
-  OperationRef room_waiter;        // until the stream has taken the wire
+  asio::mutable_buffer into;       // the part that is not filled yet
+  OperationRef room_waiter;        // until the carrier has taken the output
   OperationRef room_waiter_below;  // from then on
   OperationRef writer;
   std::vector<asio::const_buffer> from;
-  size_t taken = 0;  // of those; the writer hears of it when the stream has it
+  size_t taken = 0;  // encrypted; the writer hears of these bytes when the carrier has them
 };
 
 const BIO_METHOD* TlsSocket::State::buffer_method() {
@@ -108,85 +160,113 @@ const BIO_METHOD* TlsSocket::State::buffer_method() {
 int TlsSocket::State::give_input(BIO* bio, char* into, size_t room, size_t* count) {
   State& state = *static_cast<State*>(BIO_get_data(bio));
   BIO_clear_retry_flags(bio);
-  *count = std::min(room, state.input_end - state.input_begin);
+  if (state.input.empty() && state.can_receive()) state.receive(room);
+  *count = std::min(room, state.input.bytes().size());
   if (*count == 0) {
     BIO_set_retry_read(bio);
     return 0;
   }
-  std::memcpy(into, state.input.get() + state.input_begin, *count);
-  state.input_begin += *count;
+  std::memcpy(into, state.input.bytes().data(), *count);
+  thread_work.copied_bytes += *count;
+  state.input.drop(*count);
   return 1;
 }
 
+// A peer that provokes alerts and never reads them ends its connection here.
 int TlsSocket::State::take_output(BIO* bio, const char* from, size_t size, size_t* count) {
   State& state = *static_cast<State*>(BIO_get_data(bio));
-  BIO_clear_retry_flags(bio);
-  if (state.output.size() + size > kUnsentBytesMax) return 0;
-  state.output.append(from, size);
+  std::span<const char> record(from, size);
+  if (state.output_lent) {
+    if (state.later_output.size() + size > kBurstBytes) return 0;
+    state.later_output.append(from, size);
+  } else {
+    if (state.ends_burst) record = state.send_at_once(record);
+    if (!state.output.append(record)) return 0;
+  }
   *count = size;
   return 1;
 }
 
 void TlsSocket::State::advance() {
-  ERR_clear_error();
-  if (!established && !read_error && !write_error)
-    established = succeeded(SSL_do_handshake(ssl.get()));
+  reads_left = kReadsInTurnMax;
+  if (!established && !read_error && !write_error) shake_hands();
   if (established && !read_error && operations.pending(reader)) decrypt();
-  if (established && !write_error && taken == 0 && operations.pending(writer)) encrypt();
+  input.shrink();
   send();
+  if (established && !write_error && taken == 0 && output.empty() && operations.pending(writer))
+    taken = encrypt(from);
   if (!established && (read_error || write_error)) end(read_error ? read_error : write_error);
+  if (!read_error && (!established || operations.pending(reader))) await_input();
   if (established || read_error) operations.complete(shaker, {});
   if (read_error) operations.complete(reader, read_error);
   if (write_error) operations.complete(room_waiter, write_error);
-  if (wire.empty() && operations.pending(room_waiter)) {
+  if (output.empty() && operations.pending(room_waiter)) {
     room_waiter_below = std::exchange(room_waiter, {});
-    stream.wait_for_room(room_waiter_below);
+    carrier->wait_for_room(room_waiter_below);
   }
   if (write_error)
     operations.complete(writer, write_error);
-  else if (taken > 0 && wire.empty())
-    operations.complete(writer, {}, std::exchange(taken, 0));
+  else if (taken > 0 && output.empty() && operations.pending(writer))
+    report_taken();
 }
 
+// After a cancelled write, `taken` may exceed the present write.
+void TlsSocket::State::report_taken() {
+  const size_t count = std::min(taken, asio::buffer_size(from));
+  taken -= count;
+  operations.complete(writer, {}, count);
+}
+
+// SSL_get_error() needs an empty queue of errors. A look at the queue is cheaper than clearing it.
+void TlsSocket::State::enter_openssl() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+  memory->use(ssl.get());
+}
+
+void TlsSocket::State::shake_hands() {
+  enter_openssl();
+  established = succeeded(SSL_do_handshake(ssl.get()));
+}
+
+// OpenSSL does not read ahead, so it never holds a whole record that it has not decrypted.
 void TlsSocket::State::decrypt() {
+  const auto may_yield = [this] {
+    return !input.empty() || can_receive() || SSL_pending(ssl.get()) > 0;
+  };
+  if (!may_yield()) return;
+  enter_openssl();
   size_t total = 0;
-  const auto more_is_here = [this] { return input_begin < input_end; };
   do {
     size_t count = 0;
-    const auto rest = into + total;
-    if (!succeeded(SSL_read_ex(ssl.get(), rest.data(), rest.size(), &count))) break;
+    if (!succeeded(SSL_read_ex(ssl.get(), into.data(), into.size(), &count))) break;
     total += count;
-  } while (total < into.size() && more_is_here());
+    into += count;
+  } while (into.size() > 0 && may_yield());
   if (total > 0) operations.complete(reader, {}, total);
 }
 
-// Short pieces share a record, since each record costs as much as a kilobyte of its bytes.
-void TlsSocket::State::encrypt() {
-  std::array<char, kRecordBytes> joined;  // NOLINT: written before it is read
-  std::span<asio::const_buffer> rest(from);
-  const size_t total = std::min(asio::buffer_size(from), kBurstBytes);
-  output.reserve(output.size() + total + total / 128 + 64);
-  while (taken < total) {
-    while (rest.front().size() == 0) rest = rest.subspan(1);
-    asio::const_buffer record = asio::buffer(rest.front(), kRecordBytes);
-    if (record.size() < kRecordBytes && rest.size() > 1)
-      record = asio::buffer(joined, asio::buffer_copy(asio::buffer(joined), rest));
+// Encrypts a burst, begins to send it, and says how many bytes of the pieces it holds.
+size_t TlsSocket::State::encrypt(std::span<const asio::const_buffer> pieces) {
+  enter_openssl();
+  size_t total = 0;
+  for (RecordCutter records(pieces); !records.done() && !ends_burst;) {
+    const asio::const_buffer record = records.next();
+    // The output is measured, since a peer may have asked for shorter records.
+    ends_burst =
+        records.done() || output.bytes().size() + record.size() + kRecordBytes / 2 > kBurstBytes;
     size_t count = 0;
-    if (!succeeded(SSL_write_ex(ssl.get(), record.data(), record.size(), &count))) return;
-    taken += count;
-    for (asio::const_buffer& piece : rest) {
-      const size_t part = std::min(count, piece.size());
-      piece += part;
-      count -= part;
-    }
-    if (total == kBurstBytes && total - taken < kRecordBytes) return;
+    if (!succeeded(SSL_write_ex(ssl.get(), record.data(), record.size(), &count))) break;
+    total += count;
   }
+  ends_burst = false;
+  send();
+  return total;
 }
 
 bool TlsSocket::State::succeeded(int result) {
   if (result == 1) return true;
   switch (SSL_get_error(ssl.get(), result)) {
-    case SSL_ERROR_WANT_READ: receive(); return false;
+    case SSL_ERROR_WANT_READ: return false;
     case SSL_ERROR_ZERO_RETURN: end(asio::error::eof); return false;
     default: break;
   }
@@ -198,57 +278,65 @@ bool TlsSocket::State::succeeded(int result) {
   return false;
 }
 
+// Takes little more than OpenSSL has `asked` for and the reader has room for, because the
+// connection has to keep the rest.
+void TlsSocket::State::receive(size_t asked) {
+  --reads_left;
+  const size_t wanted = std::max(asked, into.size()) + kInputAheadBytes;
+  const std::span<char> space = input.space().first(std::min(wanted, kInputBytesMax));
+  input.filled(carrier->read_at_once({space.data(), space.size()}, read_error));
+}
+
+void TlsSocket::State::await_input() {
+  if (std::exchange(awaits_input, true)) return;
+  carrier->wait_for_bytes(operations.park([weak = weak_from_this()](error_code error, size_t) {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->awaits_input = false;
+    if (!self->read_error) self->read_error = error;
+    self->advance();
+  }));
+}
+
+// Offers the output to the carrier, and `last` behind it. Gives the unsent part of `last`.
+std::span<const char> TlsSocket::State::send_at_once(std::span<const char> last) {
+  const std::span<const char> first = output.bytes();
+  const std::array<asio::const_buffer, 2> both{
+      {{first.data(), first.size()}, {last.data(), last.size()}}};
+  const size_t sent = carrier->write_at_once(std::span(both).subspan(first.empty() ? 1 : 0));
+  const size_t of_first = std::min(sent, first.size());
+  output.drop(of_first);
+  return last.subspan(sent - of_first);
+}
+
+// After a failure the output stays lent, so nothing is sent any more.
 void TlsSocket::State::send() {
-  if (!wire.empty() || output.empty()) return;
-  std::swap(wire, output);
-  wire_begin = 0;
-  sent({}, stream.write_at_once(std::array<asio::const_buffer, 1>{asio::buffer(wire)}));
+  if (output_lent || output.empty()) return;
+  send_at_once({});
+  if (output.empty()) return;
+  output.shrink();
+  output_lent = true;
+  const asio::const_buffer rest(output.bytes().data(), output.bytes().size());
+  carrier->write({&rest, 1},
+                 operations.park([weak = weak_from_this()](error_code error, size_t count) {
+                   if (const auto self = weak.lock()) self->sent(error, count);
+                 }));
 }
 
-// Goes on with the rest of the wire.
 void TlsSocket::State::sent(error_code error, size_t count) {
-  wire_begin += count;
   if (error) {
-    write_error = error;  // the wire stays taken, so nothing is sent any more
-  } else if (wire_begin < wire.size()) {
-    stream.async_write_some(asio::buffer(wire) + wire_begin,
-                            [weak = weak_from_this()](error_code result, size_t written) {
-                              const auto self = weak.lock();
-                              if (!self) return;
-                              self->sent(result, written);
-                              self->advance();
-                            });
+    write_error = error;
   } else {
-    const bool burst_ended = wire.capacity() > kQuietBytes && wire.size() < kBurstBytes / 2;
-    wire.clear();
-    if (burst_ended) wire.shrink_to_fit();
-    if (output.empty()) std::swap(wire, output);
+    output_lent = false;
+    output.drop(count);
+    if (!output.append(std::exchange(later_output, {}))) end(asio::error::connection_reset);
   }
-}
-
-// Only when OpenSSL has taken all input.
-void TlsSocket::State::receive() {
-  if (read_error || std::exchange(receiving, true)) return;
-  CHECK(input_begin == input_end, "OpenSSL wants to read, and has not taken what came");
-  const size_t size = !established                ? kHandshakeInputBytes
-                      : input_end >= kRecordBytes ? kBurstBytes
-                                                  : kQuietBytes;
-  if (std::exchange(input_size, size) != size) input = std::make_unique_for_overwrite<char[]>(size);
-  input_begin = input_end = 0;
-  stream.async_read_some(asio::buffer(input.get(), size),
-                         [weak = weak_from_this()](error_code error, size_t came) {
-                           const auto self = weak.lock();
-                           if (!self) return;
-                           self->receiving = false;
-                           self->input_end = came;
-                           if (!self->read_error) self->read_error = error;
-                           self->advance();
-                         });
+  advance();
 }
 
 TlsSocket::TlsSocket(Operations& operations, Stream stream, ssl_st* session,
-                     std::function<void(std::string)> failed)
-    : state_(std::make_shared<State>(operations, std::move(stream), session)) {
+                     std::shared_ptr<TlsMemory> memory, std::function<void(std::string)> failed)
+    : state_(std::make_shared<State>(operations, std::move(stream), session, std::move(memory))) {
   state_->failed = std::move(failed);
 }
 
@@ -296,13 +384,21 @@ void TlsSocket::write(std::span<const asio::const_buffer> from, OperationRef op)
   state_->advance();
 }
 
-// The caller may pause now, so the buffers of a burst are freed.
+// While the carrier lacks part of the burst, the last byte does not count as taken. So the caller
+// comes to write(), which waits for the carrier, and does not close the stream too early.
+size_t TlsSocket::write_at_once(std::span<const asio::const_buffer> from) {
+  State& state = *state_;
+  if (!state.established || state.write_error || state.taken > 0 || !state.output.empty()) return 0;
+  const size_t count = state.encrypt(from);
+  if (state.write_error) return 0;
+  state.taken = state.output.empty() ? 0 : 1;
+  return count - state.taken;
+}
+
 size_t TlsSocket::room(size_t unsent_max) {
   State& state = *state_;
-  if (!state.wire.empty() && !state.write_error) return 0;
-  for (std::string* buffer : {&state.wire, &state.output})
-    if (buffer->empty()) buffer->shrink_to_fit();
-  const size_t room = state.stream.room(unsent_max);
+  if (!state.output.empty() && !state.write_error) return 0;
+  const size_t room = state.carrier->room(unsent_max);
   return room - room / 128;  // for the headers and tags of records
 }
 
@@ -311,19 +407,19 @@ void TlsSocket::wait_for_room(OperationRef op) {
   state_->advance();
 }
 
-// The peer is told if the stream takes that at once.
+// The peer is told if the carrier takes that at once.
 void TlsSocket::close() {
   State& state = *state_;
-  // The stream takes no write while somebody waits for its room.
+  // The carrier takes no write while somebody waits for its room.
   state.operations.complete(state.room_waiter_below, asio::error::operation_aborted);
   if (state.established && !state.write_error) SSL_shutdown(state.ssl.get());
   state.end(asio::error::operation_aborted);
   state.advance();
-  state.stream.close();
+  state.carrier->close();
 }
 
-Address TlsSocket::peer() const { return state_->stream.peer(); }
+Address TlsSocket::peer() const { return state_->carrier->peer(); }
 
-bool TlsSocket::is_local() const { return state_->stream.is_local(); }
+bool TlsSocket::is_local() const { return state_->carrier->is_local(); }
 
 }  // namespace dogfs::net

@@ -1,5 +1,5 @@
 #pragma once
-// TlsSocket: TLS by OpenSSL on top of any stream. Unless handshake() is called, the handshake is
+// TlsSocket: TLS by OpenSSL on top of a carrier. Unless handshake() is called, the handshake is
 // part of the first read or write, so the limits on those bound it, too. It is not
 // asio::ssl::stream, which needs timers and an executor of Asio's own. It may be destroyed at any
 // time; one thread.
@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "core/env/network.h"
+#include "net/tls/tls_memory.h"
 
 struct ssl_st;
 
@@ -17,12 +18,15 @@ namespace dogfs::net {
 class TlsSocket final : public Socket {
  public:
   // Takes over `session`, which is set to accept or to connect. `failed` hears why TLS ended it.
+  // The socket of `stream` is a TlsCarrier.
   TlsSocket(Operations& operations, Stream stream, ssl_st* session,
-            std::function<void(std::string)> failed);
+            std::shared_ptr<TlsMemory> memory, std::function<void(std::string)> failed);
   ~TlsSocket() override;
 
   void read(asio::mutable_buffer into, OperationRef op) override;
   void write(std::span<const asio::const_buffer> from, OperationRef op) override;
+  // A record cannot be taken back, so the next write must begin with the first byte not taken.
+  size_t write_at_once(std::span<const asio::const_buffer> from) override;
   size_t room(size_t unsent_max) override;
   void wait_for_room(OperationRef op) override;
   void close() override;
