@@ -52,6 +52,23 @@ TEST_CASE("a benchmark reports both systems and leaves nothing behind") {
   CHECK_EQ(processes_about(place), 0);
 }
 
+TEST_CASE("the benchmark of TLS counts passes of AES, beside its plain programs") {
+  const TemporaryDirectory scratch;
+  const std::string place = scratch / "place";
+  const Outcome bench =
+      run(scratch, {"bench", "tls", "--dir", place, "--size", "3MiB", "--rounds", "1", "--json"});
+  INFO(bench.out, bench.err);
+  CHECK_EQ(bench.exit_code, 0);
+  CHECK_EQ(bench.lines().size(), 3);
+  for (const auto& line : bench.lines()) {
+    for (const char* key : {"open_cpu_us_per_mib", "tls_cpu_us_per_mib", "aes_cpu_us_per_mib"})
+      CHECK(line.at(key) > 0);
+    CHECK(line.at("passes_added").is_number());
+  }
+  CHECK(!fs::exists(place));
+  CHECK_EQ(processes_about(place), 0);
+}
+
 TEST_CASE("every part of the benchmark of bytes stands beside the null system") {
   const TemporaryDirectory scratch;
   const std::string place = scratch / "place";

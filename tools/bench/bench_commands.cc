@@ -21,6 +21,7 @@
 #include "tools/bench/python_bench.h"
 #include "tools/bench/repair_bench.h"
 #include "tools/bench/security/security_bench.h"
+#include "tools/bench/security/tls_bench.h"
 #include "tools/bench/trees_bench.h"
 #include "tools/dogfs/cli/output.h"
 
@@ -347,6 +348,21 @@ void add_security_bench(CLI::App& bench, Output& output) {
   security.callback([&output, options] { measure(output, *options, run_security_bench); });
 }
 
+void add_tls_bench(CLI::App& bench, Output& output) {
+  CLI::App& tls = *bench.add_subcommand(
+      "tls", "Measure the CPU time that TLS adds to a large get, against a baseline");
+  auto options = std::make_shared<TlsBenchOptions>();
+  output.add_json_option(tls);
+  tls.add_option("--dir", options->directory,
+                 "New directory for the benchmark's data [default: temporary]");
+  tls.add_option("--size", options->bytes, "Size of the file [default: 128MiB]")
+      ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::Range(uint64_t{limits::kMiB}, uint64_t{1} << 34));
+  tls.add_option("--rounds", options->rounds, "Rounds; the median is reported [default: 9]")
+      ->check(CLI::Range(1, 99));
+  tls.callback([&output, options] { measure(output, *options, run_tls_bench); });
+}
+
 void add_python_bench(CLI::App& bench, Output& output) {
   CLI::App& python = *bench.add_subcommand(
       "python", "Read Parquet columns and small files through fsspec, beside s3fs");
@@ -395,6 +411,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_repair_bench(app, output);
   add_security_bench(app, output);
   add_snapshots_bench(app, output);
+  add_tls_bench(app, output);
   add_trees_bench(app, output);
 }
 

@@ -262,6 +262,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs bench trees", "dogfs bench trees --files 1000 --large 256MiB"},
     {"dogfs bench mount", "dogfs bench mount --parts tree --beside /mnt/other"},
     {"dogfs bench security", "dogfs bench security --rounds 1"},
+    {"dogfs bench tls", "dogfs bench tls --rounds 3"},
     {"dogfs bench python", "dogfs bench python --python venv/bin/python"},
     {"dogfs bench gateway", "dogfs bench gateway --rounds 1"}}},
   {"Metadata", "measuring.md", {
