@@ -9,6 +9,7 @@
 #include "nodes/client/client.h"
 #include "tools/bench/data/data_scene.h"
 #include "tools/bench/data/pattern.h"
+#include "tools/bench/security/plain_exchange.h"
 #include "tools/bench/server_figures.h"
 #include "tools/bench/timed_command.h"
 #include "tools/bench/timed_work.h"
@@ -26,6 +27,8 @@ namespace {
 
 constexpr uint32_t kSmallFileClients = 16;
 constexpr uint64_t kLargeGets = 8;  // of each large file
+constexpr uint64_t kInlineGetBytes = 4 * limits::kKiB;
+constexpr uint64_t kPlainGetBatches = 1000;
 
 // One way to use a cluster.
 struct Protection {
@@ -67,6 +70,7 @@ class SecurityBench {
   Result<CommandCost> dogfs(const Protection& way, const std::vector<std::string>& arguments);
   Result<Profile> add_user(const Protection& root);
   Result<void> measure_files(const Protection& way, uint64_t bytes, uint32_t round);
+  Result<void> measure_baseline();
   Result<void> measure_commands(const Protection& way);
   Task<Result<uint64_t>> put(nodes::Client& client, std::string path, uint64_t bytes);
   Task<Result<uint64_t>> get(nodes::Client& client, std::string path);
@@ -168,6 +172,20 @@ Result<void> SecurityBench::measure_files(const Protection& way, uint64_t bytes,
   });
 }
 
+// The baseline knows neither users nor keys for stored bytes, so only TLS changes its cost.
+Result<void> SecurityBench::measure_baseline() {
+  const std::string work = fmt::format("baseline of get {}, CPU", size_in_words(kInlineGetBytes));
+  for (const bool tls : {false, true}) {
+    TRY(cpu_us, plain_exchange_cpu_us({.tls = tls,
+                                       .reply_bytes = kInlineGetBytes,
+                                       .in_flight = kSmallFileClients,
+                                       .batches = kPlainGetBatches}));
+    for (const Protection& way : ways_)
+      if (way.profile.has_value() == tls) note(way, work, "us", cpu_us);
+  }
+  return {};
+}
+
 Result<void> SecurityBench::measure_commands(const Protection& way) {
   TRY(cost, dogfs(way, {"stat", "/" + way.name}));
   note(way, "dogfs stat", "ms", 1000 * cost.seconds);
@@ -178,8 +196,10 @@ Result<void> SecurityBench::run_round(uint32_t round) {
   std::vector<Protection> turn = ways_;
   std::ranges::rotate(turn, turn.begin() + static_cast<std::ptrdiff_t>(round % turn.size()));
   // Files of 4 KiB lie in their inodes; those of 64 KiB need capabilities.
-  for (const uint64_t bytes : {4 * limits::kKiB, 64 * limits::kKiB, options_.bytes})
+  for (const uint64_t bytes : {kInlineGetBytes, 64 * limits::kKiB, options_.bytes}) {
     for (const Protection& way : turn) TRY_VOID(measure_files(way, bytes, round));
+    if (bytes == kInlineGetBytes) TRY_VOID(measure_baseline());
+  }
   for (uint32_t i = 0; i < options_.commands; ++i)
     for (const Protection& way : turn) TRY_VOID(measure_commands(way));
   return {};
