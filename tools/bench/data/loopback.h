@@ -8,5 +8,7 @@ namespace dogfs::tool {
 
 // A listening TCP socket on a free port, which is put into `port`; -1 and errno when there is none.
 int listen_on_loopback(uint16_t& port);
+// A connected TCP socket; -1 and errno on failure.
+int connect_on_loopback(uint16_t port);
 
 }  // namespace dogfs::tool
