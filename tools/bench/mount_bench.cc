@@ -5,6 +5,7 @@
 #include <chrono>
 #include <fstream>
 #include <iterator>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -15,7 +16,10 @@
 
 #include "core/base/random.h"
 #include "nodes/client/client.h"
+#include "tools/bench/data/loopback.h"
 #include "tools/bench/data/pattern.h"
+#include "tools/bench/mount/mount_trips.h"
+#include "tools/bench/mount/null_mount.h"
 #include "tools/bench/timed_command.h"
 #include "tools/bench/workplace.h"
 #include "tools/dogfs/cli/companion.h"
@@ -43,18 +47,21 @@ class MountBench {
   using Words = std::vector<std::string>;
 
   MountBench(Output& output, const MountBenchOptions& options, HeldSignals& signals,
-             const LocalCluster& cluster, std::string program)
+             const LocalCluster& cluster, std::string program, const NullMount* floor)
       : output_(output),
         options_(options),
         signals_(signals),
         cluster_(cluster),
         place_(cluster.directory().parent_path()),
         mounted_(place_ / "mount"),
-        program_(std::move(program)) {}
+        program_(std::move(program)),
+        floor_(floor) {}
 
   Result<void> run() {
     std::filesystem::create_directory(mounted_);
-    TRY_VOID(time(dogfs({"mount", mounted_, "--log", place_ / "mount.log"})));
+    ::close(listen_on_loopback(metrics_port_));
+    TRY_VOID(time(dogfs({"mount", mounted_, "--log", place_ / "mount.log", "--metrics",
+                         fmt::format("127.0.0.1:{}", metrics_port_)})));
     const Result<void> measured = measure_parts();
     // After an interruption no command runs any more.
     if (!time({program_, "unmount", "--force", mounted_})) ::umount2(mounted_.c_str(), MNT_DETACH);
@@ -82,19 +89,38 @@ class MountBench {
     return cost.seconds;
   }
 
+  Result<MountTrips> trips_since(MountTrips before) const {
+    TRY(now, trips_of_mount(metrics_port_));
+    return MountTrips{now.queries - before.queries, now.entries - before.entries};
+  }
+
   Result<void> compare(std::string_view work, const Words& own, std::string_view yardstick,
-                       const Words& other) {
+                       const Words& other, const Words& on_floor = {}) {
+    TRY(before, trips_of_mount(metrics_port_));
     TRY(seconds, time(own));
+    TRY(trips, trips_since(before));
     TRY(other_seconds, time(other));
-    output_.object({{"bench", "mount"},
-                    {"work", work},
-                    {"round", round_},
-                    {"seconds", seconds},
-                    {"yardstick", yardstick},
-                    {"yardstick_seconds", other_seconds},
-                    {"ratio", other_seconds / seconds}});
-    output_.line(fmt::format("{:<10} {:>7.2f} s  {:<13} {:>7.2f} s  {:>5.2f} times as fast", work,
-                             seconds, yardstick, other_seconds, other_seconds / seconds));
+    nlohmann::json row({{"bench", "mount"},
+                        {"work", work},
+                        {"round", round_},
+                        {"seconds", seconds},
+                        {"queries", trips.queries},
+                        {"entries", trips.entries},
+                        {"yardstick", yardstick},
+                        {"yardstick_seconds", other_seconds},
+                        {"ratio", other_seconds / seconds}});
+    std::string line = fmt::format(
+        "{:<10} {:>7.2f} s  {:<13} {:>7.2f} s  {:>5.2f} times as fast  {:>5} queries  {:>5} "
+        "entries",
+        work, seconds, yardstick, other_seconds, other_seconds / seconds, trips.queries,
+        trips.entries);
+    if (!on_floor.empty()) {
+      TRY(floor_seconds, time(on_floor));
+      row["floor_seconds"] = floor_seconds;
+      line += fmt::format("  plain FUSE {:.2f} s", floor_seconds);
+    }
+    output_.object(row);
+    output_.line(line);
     return {};
   }
 
@@ -106,18 +132,22 @@ class MountBench {
     TRY(scratch, Workplace::make(peer / "dogfs-bench-tree"));
     const auto both = [&](std::string_view work, Words words, const char* name) {
       Words other = words;
+      Words on_floor = floor_ != nullptr ? words : Words();
+      if (floor_ != nullptr) on_floor.push_back(floor_->path() / name);
       words.push_back(mounted_ / name);
       other.push_back(scratch.path() / name);
-      return compare(work, words, options_.peer.empty() ? "local disk" : "peer", other);
+      return compare(work, words, options_.peer.empty() ? "local disk" : "peer", other, on_floor);
     };
     for (round_ = 1; round_ <= options_.rounds; ++round_) {
       TRY_VOID(time({"mkdir", mounted_ / "tree", scratch.path() / "tree"}));
+      if (floor_ != nullptr) TRY_VOID(time({"mkdir", floor_->path() / "tree"}));
       TRY_VOID(both("untar", {"tar", "-xf", archive, "-C"}, "tree"));
       TRY_VOID(both("git clone", {"git", "clone", "-q", "--no-local", repository}, "clone"));
       TRY_VOID(both("ls -lR", {"ls", "-lR"}, "tree"));
       TRY_VOID(time({"diff", "-r", mounted_ / "tree", scratch.path() / "tree"}));
       TRY_VOID(both("rm -r", {"rm", "-r"}, "tree"));
       TRY_VOID(time({"rm", "-rf", mounted_ / "clone", scratch.path() / "clone"}));
+      if (floor_ != nullptr) TRY_VOID(time({"rm", "-rf", floor_->path() / "clone"}));
     }
     return {};
   }
@@ -170,7 +200,7 @@ class MountBench {
   }
 
   // The rows of the metadata are the lines of an export.
-  Result<void> report_random(double small_rate, double large_rate) {
+  Result<void> report_random(double small_rate, double large_rate, MountTrips trips) {
     const std::filesystem::path rows_file = place_ / "rows.jsonl";
     TRY_VOID(time(dogfs({"admin", "export", rows_file})));
     std::ifstream text(rows_file);
@@ -188,14 +218,16 @@ class MountBench {
                     {"small_writes_per_s", small_rate},
                     {"large_writes_per_s", large_rate},
                     {"ratio", large_rate / small_rate},
+                    {"queries", trips.queries},
+                    {"entries", trips.entries},
                     {"rows", rows},
                     {"block_bytes_per_file_byte", held},
                     {"garbage_bytes", counters.garbage_bytes}});
     output_.line(fmt::format(
         "random     small file {:>6.0f}/s  large file {:>6.0f}/s  {:>5.2f} times as fast  {} rows  "
-        "blocks hold {:.2f} of the files' bytes  {} MiB wait for deletion",
+        "blocks hold {:.2f} of the files' bytes  {} MiB wait for deletion  {} queries  {} entries",
         small_rate, large_rate, large_rate / small_rate, rows, held,
-        counters.garbage_bytes / limits::kMiB));
+        counters.garbage_bytes / limits::kMiB, trips.queries, trips.entries));
     return {};
   }
 
@@ -203,9 +235,11 @@ class MountBench {
     TRY_VOID(fill(mounted_ / "small", options_.small_bytes));
     TRY_VOID(fill(mounted_ / "large", options_.large_bytes));
     for (round_ = 1; round_ <= options_.rounds; ++round_) {
+      TRY(before, trips_of_mount(metrics_port_));
       TRY(small_rate, write_randomly(mounted_ / "small", options_.small_bytes));
       TRY(large_rate, write_randomly(mounted_ / "large", options_.large_bytes));
-      TRY_VOID(report_random(small_rate, large_rate));
+      TRY(trips, trips_since(before));
+      TRY_VOID(report_random(small_rate, large_rate, trips));
     }
     return {};
   }
@@ -217,6 +251,8 @@ class MountBench {
   const std::filesystem::path place_;
   const std::filesystem::path mounted_;
   const std::string program_;
+  const NullMount* const floor_;  // may be null
+  uint16_t metrics_port_ = 0;
   const Pattern pattern_;
   Random random_{1};
   uint32_t round_ = 0;
@@ -228,10 +264,13 @@ Result<void> run_mount_bench(Output& output, const MountBenchOptions& options, i
   HeldSignals signals;  // outlives all that has to be cleaned up
   TRY(program, server_program());
   TRY(place, Workplace::make(options.directory));
+  const auto floor = NullMount::start(place.path() / "floor");
+  if (!floor) output.note(floor.error().message + "; run as root to compare with plain FUSE");
   TRY(cluster, LocalCluster::create(place.path() / "cluster", {}));
   const Up up(cluster);
   TRY_VOID(bring_up(cluster, [](const LocalNode&, const std::string&) {}));
-  auto done = MountBench(output, options, signals, cluster, program).run();
+  auto done =
+      MountBench(output, options, signals, cluster, program, floor ? floor->get() : nullptr).run();
   signal = signals.signal();
   return done;
 }

@@ -1,7 +1,8 @@
 #pragma once
 // `dogfs bench mount`: ordinary programs on a mount of a local cluster (3 metadata and 6 chunk
-// servers, rs-4-2). Trees stand beside another directory, large files beside the native client, and
-// small writes into a large file beside those into a small file. It needs /dev/fuse.
+// servers, rs-4-2). Trees stand beside another directory and a NullMount, large files beside the
+// native client, and small writes into a large file beside those into a small file. It needs
+// /dev/fuse.
 
 #include <cstdint>
 #include <filesystem>
