@@ -115,7 +115,10 @@ Task<Attempt<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
     query.inode.opening = inode->ticket;
     found = co_await ask(query);
   }
-  if (!found && found.error().is(Code::kNotFound)) co_return refuse(Obstacle::kStale);
+  const bool is_gone =
+      found ? found->obstacle == Obstacle::kStale : found.error().is(Code::kNotFound);
+  if (is_gone && !inode->removed) parts_.inodes.drop_kept();
+  if (is_gone) co_return refuse(Obstacle::kStale);
   if (!found) co_return failure(inode->path(), found.error());
   if (found->obstacle != Obstacle::kNone) co_return refuse(found->obstacle);
   CO_TRY_VOID(co_await take(inode, *found, asked));

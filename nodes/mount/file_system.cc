@@ -176,9 +176,7 @@ Stat FileSystem::stat_of(const Inode& inode) const {
           .accessed = status.accessed,
           .modified = status.modified,
           .changed = status.changed,
-          .valid_for = uid && gid && parts_.inodes.is_fresh(inode)
-                           ? std::max(inode.fresh_until - parts_.env.now(), Duration())
-                           : Duration()};
+          .valid_for = uid && gid ? parts_.inodes.fresh_for(inode) : Duration()};
 }
 
 // Threads that cannot be told apart cannot be asked to retry an open (is_retry()). So each of their

@@ -13,6 +13,8 @@
 #include <map>
 #include <vector>
 
+#include "nodes/mount/caches/last_misses.h"
+#include "nodes/mount/caches/name_cache.h"
 #include "nodes/mount/locks/file_locks.h"
 #include "nodes/mount/locks/page_fence.h"
 #include "nodes/mount/locks/registration.h"
@@ -71,7 +73,7 @@ class FileSystem {
   // the kernel holds each node that it has accepted. Offset 0 begins anew.
   using EntryTaker = std::function<bool(const DirectoryEntry&)>;
   Task<Outcome<>> read_directory(HandleNumber handle, uint64_t offset, bool plus, EntryTaker add);
-  void release_directory(HandleNumber handle) { listings_.erase(handle); }
+  void release_directory(HandleNumber handle);
 
   // --- Attributes; in file_system_attributes.cc ---
   // With a handle the kernel only checks its pages and its length, and shows the reply to nobody.
@@ -143,6 +145,9 @@ class FileSystem {
   Entry entry_of(Inode& inode) const;
   Entry hand_out(const InodePointer& inode);
 
+  std::optional<NameCache::Answer> kept_name(const Caller& caller, const Inode& directory,
+                                             const std::string& name) const;
+  Task<Attempt<InodePointer>> ask_for_name(Caller caller, InodePointer directory, std::string name);
   Attempt<InodePointer> directory_to_change(NodeNumber node, std::string_view name) const;
   Task<Attempt<metadata::InodeChanged>> change_names(uint32_t user, std::vector<InodePointer> named,
                                                      ClusterCalls::Maker make);
@@ -153,6 +158,7 @@ class FileSystem {
   Task<> pass_on_time(InodePointer directory);
   Task<Attempt<>> drain_named(InodePointer directory, std::string name);
 
+  void restart_listing(Listing& listing);
   Task<Attempt<>> fetch_page(std::shared_ptr<Listing> listing, uint64_t index);
   Task<Attempt<>> refetch_page(std::shared_ptr<Listing> listing, uint64_t first);
   Entry listed_entry(const Listing& listing, const metadata::ListEntry& listed,
@@ -201,8 +207,11 @@ class FileSystem {
   CacheBarrier barrier_{parts_, calls_, claims_, writes_};
   FileLocks locks_;
   PageCache pages_{parts_, calls_};
+  NameCache names_{parts_.inodes, parts_.options.memory_bytes};
+  LastMisses misses_{parts_};
   std::map<HandleNumber, Description> descriptions_;
   std::map<HandleNumber, std::shared_ptr<Listing>> listings_;
+  std::shared_ptr<Listing> unfinished_listing_;  // the latest that was closed before its end
   struct Retry {
     Instant told;
     bool found_nothing = false;  // so its system call has ended, unless it creates the file

@@ -99,6 +99,7 @@ Task<Attempt<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
   CO_TRY(done, co_await change_names(user, {inode}, [&]() -> metadata::Operation {
            return metadata::WriteInode{.inode = inode->full_name(), .change = change.attributes};
          }));
+  if (parts_.is_users()) parts_.inodes.drop_kept();  // the mode guards all names below
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(done.status), parts_.inodes.now());
   co_return Attempt<>();

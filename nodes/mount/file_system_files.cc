@@ -2,6 +2,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/api/posix/set_id_bits.h"
+#include "nodes/mount/caches/kept_opens.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
 #include "nodes/mount/translation/acl_xattr.h"
@@ -87,7 +88,13 @@ Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, O
 Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, OpenMode mode,
                                              bool retry) {
   if (mode.writes && parts_.options.read_only) co_return refuse(EROFS);
-  const Instant begun = parts_.env.now();
+  const Asked begun = parts_.inodes.now();
+  if (!mode.writes && !retry && parts_.options.keep_for > Duration() &&
+      co_await may_reopen(parts_, calls_, inode)) {
+    const Opened opened = add_handle(caller, inode, mode);
+    co_await calls_.settle_caches(inode);
+    co_return opened;
+  }
   // The cluster has to know a new mode, and an answer during a commit might be taken for its own.
   if (inode->open && (parts_.is_users() || inode->open->is_committing))
     CO_TRY_VOID(co_await writes_.drain(inode));
@@ -100,9 +107,10 @@ Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
   if (!found) co_return refuse(found.error());
   // The kernel does not say by which name it opens, and has checked the mode that it had cached.
   const bool is_doubtful = found->moved_to || found->status.links < links ||
-                           found->status.links == 0 || begun < inode->doubtful_until;
+                           found->status.links == 0 || begun.when < inode->doubtful_until;
   // Mutant M517: a file that another mount has replaced opens as the old file.
   if (is_doubtful && !retry && !MUTANT("M517")) co_return ask_for_retry(caller);
+  if (mode.reads) inode->last_open = begun;
   const Opened opened = add_handle(caller, inode, mode);
   if (inode->open->is_committing && !co_await writes_.drain(inode)) ++inode->foreign_changes;
   reads_.remember(*inode, *std::move(found));

@@ -2,6 +2,7 @@
 // large the directory is. Each name keeps the offset that it got first, so that seekdir(3) skips
 // and repeats nothing; for that the listing remembers a hash of each name.
 
+#include "core/base/mutation.h"
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/file_system.h"
@@ -39,6 +40,9 @@ struct FileSystem::Listing {
   uint64_t first = 0;                                       // of the page that is held
   std::vector<std::optional<metadata::ListEntry>> entries;  // absent: removed since
   Asked asked = {};
+  // The mount has made a change since, perhaps of a listed inode that it has forgotten by now.
+  bool has_only_names = false;
+  bool may_be_resumed = true;  // by the next listing, since no program has seen its end
 
   bool holds(uint64_t index) const { return index >= first && index - first < entries.size(); }
 };
@@ -46,10 +50,34 @@ struct FileSystem::Listing {
 Task<Outcome<HandleNumber>> FileSystem::open_directory(NodeNumber node) {
   CO_TRY(directory, parts_.inodes.held(node));
   if (!directory->is_directory()) co_return refuse(ENOTDIR);
-  if (parts_.is_users()) CO_TRY_VOID(co_await calls_.inspect(directory, {.access = 4}));
+  if (parts_.is_users() &&
+      !(directory->last_open && parts_.inodes.keeps(*directory, *directory->last_open))) {
+    const Asked asked = parts_.inodes.now();
+    CO_TRY_VOID(co_await calls_.inspect(directory, {.access = 4}));
+    directory->last_open = asked;
+  }
   listings_.emplace(++parts_.handover.last_handle,
                     std::make_shared<Listing>(Listing{.directory = std::move(directory)}));
   co_return parts_.handover.last_handle;
+}
+
+void FileSystem::release_directory(HandleNumber handle) {
+  const auto closed = listings_.extract(handle);
+  if (closed && closed.mapped()->may_be_resumed && closed.mapped()->pages.size() == 1)
+    unfinished_listing_ = closed.mapped();
+}
+
+// rm -r reads a few names of each directory, closes it, and lists it again.
+void FileSystem::restart_listing(Listing& listing) {
+  const bool is_rewound = listing.count > 0 || !listing.has_more;
+  listing = {.directory = listing.directory};
+  if (!unfinished_listing_ || unfinished_listing_->directory != listing.directory) return;
+  const auto earlier = std::exchange(unfinished_listing_, nullptr);
+  if (is_rewound || !parts_.inodes.is_recent(earlier->asked.when)) return;
+  // Mutant M5405: a listing that was closed early hides the mount's own change from the next.
+  if (earlier->asked.own_changes != parts_.inodes.now().own_changes && !MUTANT("M5405")) return;
+  listing = std::move(*earlier);
+  listing.may_be_resumed = false;
 }
 
 // Afterwards the listing holds the entry, unless the directory ends before it.
@@ -57,10 +85,16 @@ Task<Attempt<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_
   if (!listing->holds(index) && index < listing->count)
     co_return co_await refetch_page(listing, std::prev(listing->pages.upper_bound(index))->first);
   while (!listing->holds(index) && listing->has_more) {
-    const Asked asked = parts_.inodes.now();
-    CO_TRY(found,
-           co_await calls_.list(listing->directory, listing->last,
-                                listing->count == 0 ? kFirstPageEntries : limits::kListPageMax));
+    const Asked now = parts_.inodes.now();
+    auto answer = names_.find_page(*listing->directory, listing->last);
+    if (!answer) {
+      CO_TRY(listed,
+             co_await calls_.list(listing->directory, listing->last,
+                                  listing->count == 0 ? kFirstPageEntries : limits::kListPageMax));
+      answer = {.asked = now, .page = std::move(listed)};
+      names_.keep_page(listing->directory, listing->last, *answer);
+    }
+    metadata::Listing& found = answer->page;
     listing->has_more = found.more && !found.entries.empty();
     if (found.entries.empty()) break;
     Listing::Page& page = listing->pages[listing->count] = {.after = listing->last,
@@ -75,7 +109,8 @@ Task<Attempt<>> FileSystem::fetch_page(std::shared_ptr<Listing> listing, uint64_
       listing->entries.emplace_back(std::move(entry));
     }
     listing->first = std::exchange(listing->count, listing->count + page.hashes.size());
-    listing->asked = asked;
+    listing->asked = answer->asked;
+    listing->has_only_names = answer->asked.own_changes != now.own_changes;
   }
   co_return Attempt<>();
 }
@@ -97,6 +132,7 @@ Task<Attempt<>> FileSystem::refetch_page(std::shared_ptr<Listing> listing, uint6
   listing->first = first;
   listing->entries = std::move(entries);
   listing->asked = asked;
+  listing->has_only_names = false;
   co_return Attempt<>();
 }
 
@@ -106,7 +142,7 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
   const metadata::Attributes& attributes = listed.attributes;
   const Duration age = parts_.env.now() - listing.asked.when;
   if (!attributes.status || attributes.appending || age >= parts_.options.cache_for ||
-      !parts_.inodes.may_cache(listing.asked.when) ||
+      listing.has_only_names || !parts_.inodes.may_cache(listing.asked.when) ||
       listing.asked.own_changes < listing.directory->own_change)
     return {};
   // A listing does not wait for the name service. The kernel's lookup of the name does.
@@ -123,6 +159,7 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
     calls_.settle_caches_soon(std::exchange(inode, nullptr));
     return {};
   }
+  names_.keep_name(listing.directory, listed.name, {listing.asked, inode});
   Entry entry = entry_of(*inode);
   entry.valid_for -= std::min(entry.valid_for, age);
   return barrier_.lend(parts_.inodes.number_of(*listing.directory), listed.name, entry,
@@ -135,7 +172,7 @@ Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset,
   if (found == listings_.end()) co_return refuse(EBADF);
   const std::shared_ptr<Listing> listing = found->second;
   const Inode& directory = *listing->directory;
-  if (offset == 0) *listing = {.directory = listing->directory};
+  if (offset == 0) restart_listing(*listing);
   uint64_t index = std::max(offset, kDotEntries) - kDotEntries;
   // An empty reply would end the listing.
   for (;; ++index) {
@@ -143,6 +180,7 @@ Task<Outcome<>> FileSystem::read_directory(HandleNumber handle, uint64_t offset,
       co_return fetched.error().is(metadata::Obstacle::kStale) ? refuse(ENOENT) : fetched;
     if (!listing->holds(index) || listing->entries[index - listing->first]) break;
   }
+  if (!listing->holds(index)) listing->may_be_resumed = false;
 
   for (; offset < kDotEntries; ++offset) {
     const Inode& meant = offset == 1 && directory.parent ? *directory.parent : directory;

@@ -23,14 +23,38 @@ Attempt<> check_path_of(const Inode& directory, std::string_view name) {
 
 }  // namespace
 
+// The second attempt of an open relies on fresh lookups, and so does each open by an unknown
+// thread.
+std::optional<NameCache::Answer> FileSystem::kept_name(const Caller& caller, const Inode& directory,
+                                                       const std::string& name) const {
+  auto kept = names_.find_name(directory, name);
+  if (!kept || retrying_.contains(caller.thread)) return {};
+  if (has_unknown_threads_ && kept->inode && !kept->inode->is_directory()) return {};
+  return kept;
+}
+
+Task<Attempt<InodePointer>> FileSystem::ask_for_name(Caller caller, InodePointer directory,
+                                                     std::string name) {
+  const Asked asked = parts_.inodes.now();
+  auto found = co_await calls_.look_up(directory, name);
+  const bool is_missing = !found && found.error() == ENOENT;
+  if (found || is_missing) names_.keep_name(directory, name, {asked, found.value_or(nullptr)});
+  if (is_missing) misses_.note(caller.thread, directory, std::move(name), asked);
+  co_return found;
+}
+
 Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name, Caller caller) {
   name = stored_name(name);
   CO_TRY(parent, parts_.inodes.held(directory));
   if (const auto fit = check_path_of(*parent, name); !fit)
     co_return refuse(fit.error() == ENAMETOOLONG ? ENAMETOOLONG : ENOENT);
-  const Instant asked = parts_.env.now();
-  const auto found = co_await calls_.look_up(std::move(parent), name);
   if (caller.thread == 0) has_unknown_threads_ = true;
+  const Instant asked = parts_.env.now();
+  const auto kept = kept_name(caller, *parent, name);
+  Attempt<InodePointer> found = refuse(ENOENT);
+  if (kept && kept->inode) found = kept->inode;
+  if (!kept && !misses_.precedes_creation(caller.thread, *parent, name))
+    found = co_await ask_for_name(caller, std::move(parent), name);
   if (found) co_await pages_.uncover_change(*found);
   if (const auto retry = retrying_.find(caller.thread); retry != retrying_.end()) {
     retry->second.told += parts_.env.now() - asked;
@@ -42,6 +66,7 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   CO_TRY_VOID(co_await learn_owners(inode));
   Entry entry = hand_out(inode);
   entry.valid_for -= std::min(entry.valid_for, parts_.env.now() - asked);
+  if (kept) entry.valid_for = std::min(entry.valid_for, parts_.inodes.kept_for(kept->asked.when));
   co_return barrier_.lend(directory, std::move(name), entry, asked);
 }
 
@@ -53,13 +78,13 @@ Attempt<InodePointer> FileSystem::directory_to_change(NodeNumber node,
   return directory;
 }
 
-// A change whose outcome is unknown may have been done.
+// A change whose outcome is unknown may have been done. A refusal may contradict kept answers.
 Task<Attempt<metadata::InodeChanged>> FileSystem::change_names(uint32_t user,
                                                                std::vector<InodePointer> named,
                                                                ClusterCalls::Maker make) {
   auto done = co_await fence_.change({user}, named, std::move(make));
   if (done && done->obstacle != metadata::Obstacle::kNone) done = refuse(done->obstacle);
-  if (!done && done.error().is(Code::kUnknown))
+  if (!done && (done.error().is(Code::kUnknown) || parts_.options.keep_for > Duration()))
     for (const InodePointer& inode : named) parts_.inodes.outdate(*inode);
   co_return done;
 }
@@ -210,6 +235,7 @@ Task<Outcome<>> FileSystem::rename(Caller caller, NodeNumber directory, std::str
   if (!moved) co_return refuse(moved.error());
   barrier_.note_move(directory, name, to_directory, to_name);
   const bool is_directory = moved->status.is_directory();
+  if (is_directory && parts_.user) parts_.inodes.drop_kept();  // rights follow the path
   if (moved->replaced == moved->status.file.file) co_return Outcome<>();
   if (const InodePointer replaced = parts_.inodes.find(moved->replaced))
     note_unlinked(moved->replaced,

@@ -1,5 +1,8 @@
 #include "nodes/mount/inode_table.h"
 
+#include <algorithm>
+
+#include "core/base/mutation.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/open_state.h"
 
@@ -113,6 +116,34 @@ void InodeTable::accept(Inode& inode, metadata::WriteLayout layout, Asked asked)
     layout.key_name = inode.layout->key_name;
   inode.layout = std::move(layout);
   inode.layout_asked = asked.when;
+}
+
+Duration InodeTable::fresh_for(const Inode& inode) const {
+  const Instant asked = status_asked(inode);
+  if (inode.fresh_until == Instant() || !may_cache(asked)) return {};
+  const bool is_written = inode.open && inode.open->writing_handles > 0;
+  const Duration kept = is_written ? Duration() : std::min(kept_for(asked), cache_for_);
+  return std::max(inode.fresh_until - env_.now(), kept);
+}
+
+bool InodeTable::is_recent(Instant asked) const {
+  return env_.now() - asked < cache_for_ / 10 && may_cache(asked);
+}
+
+Duration InodeTable::kept_for(Instant asked) const {
+  if (keep_for_ == Duration() || asked <= kept_after_) return {};
+  // Mutant M5403: kept answers outlast a lock.
+  if (!may_cache(asked) && !MUTANT("M5403")) return {};
+  // Mutant M5401: answers are kept for a second beyond the stated time.
+  const Duration limit = MUTANT("M5401") ? keep_for_ + cache_for_ : keep_for_;
+  return std::max(asked + limit - env_.now(), Duration());
+}
+
+bool InodeTable::keeps(const Inode& inode, Asked asked) const {
+  if (kept_for(asked.when) == Duration() || inode.removed) return false;
+  if (asked.when + cache_for_ < inode.doubtful_until) return false;
+  // Mutant M5402: a kept answer hides the mount's own change.
+  return asked.own_changes >= inode.own_change || MUTANT("M5402");
 }
 
 void InodeTable::outdate(Inode& inode) {

@@ -56,6 +56,8 @@ struct Inode {
   // changed.
   Instant doubtful_until = {};
   KernelView in_kernel = {};
+  std::optional<Asked> last_open = {};  // for reading, that the cluster has allowed
+  Instant files_renewed = {};           // of a directory (caches/kept_opens.h)
 
   uint64_t lock_changes = 0;  // as in PosixRow, after the mount's last change of a lock
   // How often other mounts may have used its locks, and how many of those uses the caches reflect.
@@ -75,7 +77,10 @@ using InodePointer = std::shared_ptr<Inode>;
 class InodeTable {
  public:
   InodeTable(Env& env, const MountOptions& options)
-      : env_(env), cache_for_(options.cache_for), takes_over_(options.takes_over) {}
+      : env_(env),
+        cache_for_(options.cache_for),
+        keep_for_(options.keep_for),
+        takes_over_(options.takes_over) {}
   ~InodeTable();
   InodeTable(const InodeTable&) = delete;
   InodeTable& operator=(const InodeTable&) = delete;
@@ -105,24 +110,36 @@ class InodeTable {
   void note_own_change(Inode& inode) { inode.own_change = ++own_changes_; }
   // The same, if the mount does not know the new status.
   void outdate(Inode& inode);
-  bool is_fresh(const Inode& inode) const {
-    return env_.now() < inode.fresh_until && may_cache(inode.fresh_until - cache_for_);
-  }
+  bool is_fresh(const Inode& inode) const { return fresh_for(inode) > Duration(); }
+  // How long the kernel may keep the status.
+  Duration fresh_for(const Inode& inode) const;
+  Instant status_asked(const Inode& inode) const { return inode.fresh_until - cache_for_; }
   // The answers to all questions so far must not be cached any longer.
   void outdate_all() { cached_from_ = env_.now(); }
   bool may_cache(Instant asked) const { return asked >= cached_from_; }
+  // The answer may also serve the next system call of the program that has caused the question.
+  bool is_recent(Instant asked) const;
+
+  // --- For MountOptions::keep_for (caches/README.md) ---
+  // How much longer an answer may be kept; 0 without that option.
+  Duration kept_for(Instant asked) const;
+  // Whether an answer about the inode, or about the names in it, may still be used.
+  bool keeps(const Inode& inode, Asked asked) const;
+  void drop_kept() { kept_after_ = env_.now(); }
 
  private:
   using Known = std::map<InodeId, std::weak_ptr<Inode>>;
 
   Env& env_;
   const Duration cache_for_;
+  const Duration keep_for_;
   const bool takes_over_;
   const std::shared_ptr<Known> known_ = std::make_shared<Known>();  // inodes erase themselves
   std::map<NodeNumber, InodePointer> held_;
   InodePointer root_;
   uint64_t own_changes_ = 0;
   Instant cached_from_ = {};
+  Instant kept_after_ = {};
 };
 
 }  // namespace dogfs::mount

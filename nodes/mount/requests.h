@@ -131,6 +131,9 @@ class KernelCaches {
   virtual Task<> extend(NodeNumber node, uint64_t length) = 0;
   // Whether a descriptor that bypasses the pages can be mapped as shared, as from Linux 6.6 on.
   virtual bool maps_direct_files() const = 0;
+  // Whether the thread, which waits for a lookup, is in a call that fails if its last name exists:
+  // mkdir(2), or open(2) with O_CREAT and O_EXCL. False if that is not known.
+  virtual bool is_creating(uint32_t thread) const = 0;
 };
 
 // The users and groups of the machine. Nothing: it has no such account.
@@ -165,6 +168,7 @@ struct MountOptions {
   bool trash = true;                         // false: removals bypass the trash
   size_t memory_bytes = 512 * limits::kMiB;  // see tune_client()
   Duration cache_for = 1s;                   // names and attributes
+  Duration keep_for = {};                    // of --cache: 0, or at least cache_for
   Duration commit_after = 1s;                // written bytes wait so long for more
   Duration renew_every = limits::kClaimRenewalEvery;
   // The limit for one operation of the cluster. A request that takes several may take longer.

@@ -25,6 +25,8 @@ class Commands(MountCase):
                 (IN_THE_WAY, "is a file", "mount", empty, "--path", self.path + "/file"),
                 (USAGE, "--memory", "mount", empty, "--memory", "1K"),
                 (USAGE, "--timeout", "mount", empty, "--timeout", "0"),
+                (USAGE, "--cache", "mount", empty, "--cache", "25h"),
+                (USAGE, "--cache", "mount", empty, "--cache", "long"),
                 (USAGE, "--flags", "mount", empty, "--flags", "allow_other"),
                 (IN_THE_WAY, "--metrics", "mount", empty, "--metrics", self.first.address),
                 (NOT_FOUND, "not mounted", "unmount", empty),

@@ -8,6 +8,7 @@ cases. Those that mostly wait are in outages_test.py.
 
 import unittest
 
+from cached_trees import CachedTrees  # noqa: F401
 from changes_elsewhere import ChangesElsewhere  # noqa: F401
 from commands import Commands  # noqa: F401
 from kernel_model import KernelModel  # noqa: F401

@@ -1,5 +1,7 @@
 #include "tools/mount/caller_state.h"
 
+#include <array>
+#include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -7,6 +9,8 @@
 #include <string>
 #include <system_error>
 
+#include <fcntl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace dogfs::tool {
@@ -25,7 +29,39 @@ bool proc_shows_own_namespace() {
   return std::filesystem::read_symlink("/proc/self", ignored) == std::to_string(::getpid());
 }
 
+// The line has the call's number, six arguments, the stack pointer and the program counter; or
+// "running". A worker of io_uring shows an old call of its parent, and no program counter.
+bool shows_creation(char* line) {
+  std::array<uint64_t, 9> words{};
+  for (uint64_t& word : words) word = std::strtoull(line, &line, 0);
+  const auto is_exclusive = [](uint64_t flags) {
+    return (flags & (O_CREAT | O_EXCL | O_PATH)) == (O_CREAT | O_EXCL);
+  };
+  if (words.back() == 0) return false;
+#ifdef SYS_open
+  if (words[0] == SYS_mkdir || (words[0] == SYS_open && is_exclusive(words[2]))) return true;
+#endif
+  return words[0] == SYS_mkdirat || (words[0] == SYS_openat && is_exclusive(words[3]));
+}
+
 }  // namespace
+
+// The read waits for an execve(2) of that process which has passed its point of no return. But that
+// point comes after the call's own lookups, and after all other threads have ended.
+bool CallerCalls::is_creating(uint32_t thread) {
+  if (thread != thread_) {
+    if (!proc_shows_own_namespace()) return false;
+    const std::string path = "/proc/" + std::to_string(thread) + "/syscall";
+    file_ = Descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    thread_ = thread;
+  }
+  std::array<char, 256> line{};
+  if (::pread(file_.get(), line.data(), line.size() - 1, 0) > 0) return shows_creation(line.data());
+  // A refusal is not repeated, since a security module may log each.
+  if (errno == ESRCH) thread_ = 0;
+  file_.close();
+  return false;
+}
 
 // A fatal signal stays pending as it is if it dumps core, or comes after a handled signal. Reading
 // "stat" instead of "status" would wait for a thread in execve(2), which may wait for the mount to

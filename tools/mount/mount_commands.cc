@@ -42,6 +42,7 @@ namespace {
 
 constexpr uint64_t kMountMemoryMin = 32 * limits::kMiB;
 constexpr uint64_t kMountTimeoutSecondsMax = 3600;
+constexpr uint64_t kMountCacheSecondsMax = 86'400;
 constexpr std::array<std::string_view, 6> kMountFlags{"suid",  "nosuid", "dev",
                                                       "nodev", "exec",   "noexec"};
 
@@ -58,6 +59,7 @@ struct MountRequest {
   bool foreground = false;
   std::string memory = "512MiB";
   std::string timeout = "30s";
+  std::string cache = "0s";
   std::string wait = "0s";
   std::string metrics;
   std::string log;
@@ -98,6 +100,10 @@ Result<mount::MountOptions> mount_options_of(const MountRequest& request) {
   if (!seconds) return fail(Code::kInvalid, "--timeout: {}", seconds.error().message);
   if (*seconds == 0 || *seconds > kMountTimeoutSecondsMax)
     return fail(Code::kInvalid, "--timeout {} is not between 1s and 1h", request.timeout);
+  const auto kept = parse_age(request.cache, 's');
+  if (!kept) return fail(Code::kInvalid, "--cache: {}", kept.error().message);
+  if (*kept > kMountCacheSecondsMax)
+    return fail(Code::kInvalid, "--cache {} is too long; give 24h or less", request.cache);
   return mount::MountOptions{.path = std::move(path),
                              .uid = ::geteuid(),
                              .gid = ::getegid(),
@@ -106,6 +112,7 @@ Result<mount::MountOptions> mount_options_of(const MountRequest& request) {
                              .read_only = request.read_only || !request.snapshot.empty(),
                              .trash = !request.no_trash,
                              .memory_bytes = *memory,
+                             .keep_for = std::chrono::seconds(*kept),
                              .timeout = std::chrono::seconds(*seconds),
                              .hard = request.hard};
 }
@@ -205,6 +212,8 @@ void add_mount_command(CLI::App& app, Output& output) {
       .option("--snapshot", request->snapshot, "Show --path as it is in this snapshot, read-only")
       .flag("--no-trash", request->no_trash, "Removed files bypass the cluster's trash")
       .option("--memory", request->memory, "Memory for caches and buffers [default: 512MiB]")
+      .option("--cache", request->cache,
+              "Time to cache missing names, listings and opens for reading [default: 0s]")
       .option("--timeout", request->timeout,
               "Time to wait for the cluster before a request fails [default: 30s]")
       .option("--wait", request->wait,

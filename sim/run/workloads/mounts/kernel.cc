@@ -219,12 +219,12 @@ SystemCall<> Kernel::rename(Node from, std::string name, Node to, std::string to
   co_return moved;
 }
 
-SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory) {
+SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory, size_t requests) {
   CO_TRY(handle, co_await files_.open_directory(directory->number));
   std::map<std::string, mount::Stat> listed;
   mount::Outcome<> outcome;
   uint64_t offset = 0;
-  for (size_t taken = 1; outcome && taken > 0;) {
+  for (size_t taken = 1; outcome && taken > 0 && requests > 0; --requests) {
     const Locked locked = co_await lock_inode(directory);
     const uint64_t asked = version_;
     taken = 0;

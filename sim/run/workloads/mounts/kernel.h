@@ -87,7 +87,8 @@ class Kernel : private mount::KernelCaches {
   SystemCall<> remove(Node directory, std::string name, bool is_directory);
   SystemCall<> rename(Node from, std::string name, Node to, std::string to_name, bool no_replace);
   // Without "." and "..". Only the inode and the type are sure to be set.
-  SystemCall<std::map<std::string, mount::Stat>> list(Node directory);
+  // It closes the directory after so many requests, even before its end.
+  SystemCall<std::map<std::string, mount::Stat>> list(Node directory, size_t requests = SIZE_MAX);
 
   // --- Attributes ---
   SystemCall<mount::Stat> stat(Node node) { return renew_stat(std::move(node), 0); }
@@ -133,6 +134,7 @@ class Kernel : private mount::KernelCaches {
   void outdate(mount::NodeNumber node) override;
   Task<> extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return traits_.maps_direct_files; }
+  bool is_creating(uint32_t thread) const override { return creating_.contains(thread); }
 
   Task<> run_mounted(Nursery& releases, std::function<Task<>()> work);
   static Task<Locked> lock_inode(Node node);
@@ -160,6 +162,7 @@ class Kernel : private mount::KernelCaches {
   const std::unique_ptr<mount::Handover> handover_;
   mount::MountOptions options_;
   std::map<uint32_t, uint32_t> users_;
+  std::set<uint32_t> creating_;    // processes in the lookup of an exclusive open
   CancelScope* worker_ = nullptr;  // while it is mounted
   Event worker_restarted_{env_};
   SimulatedAccounts accounts_{env_};

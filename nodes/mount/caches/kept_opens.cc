@@ -1,0 +1,54 @@
+#include "nodes/mount/caches/kept_opens.h"
+
+#include <cstdint>
+
+#include "core/base/mutation.h"
+#include "nodes/mount/open_state.h"
+
+namespace dogfs::mount {
+namespace {
+
+// A removed file lingers for six renewals, and an open file is claimed within two.
+constexpr int kRenewalsUnconfirmed = 2;
+constexpr uint32_t kRenewedSiblingsMax = 256;
+
+// A lock on a file that has been replaced would exclude nobody.
+bool keeps_last_open(const MountParts& parts, const Inode& inode) {
+  return inode.last_open && parts.inodes.keeps(inode, *inode.last_open) &&
+         parts.inodes.is_fresh(inode) && parts.env.now() >= inode.doubtful_until &&
+         inode.lock_changes == 0 && !inode.status->appending &&
+         (!inode.open || inode.open->batches.empty());
+}
+
+// After a failure each open asks for its own file.
+Task<> renew_files_in(MountParts& parts, ClusterCalls& calls, InodePointer directory) {
+  const Asked asked = parts.inodes.now();
+  directory->files_renewed = asked.when;
+  const auto page = co_await calls.list(directory, "", kRenewedSiblingsMax);
+  if (!page) co_return;
+  for (const metadata::ListEntry& listed : page->entries) {
+    const auto& status = listed.attributes.status;
+    if (!status || status->is_directory() || listed.attributes.appending) continue;
+    const InodePointer inode = parts.inodes.find(status->file.file);
+    if (!inode || inode->parent != directory || inode->name != listed.name) continue;
+    parts.inodes.accept(*inode, *status, asked);
+    calls.settle_caches_soon(inode);
+  }
+}
+
+}  // namespace
+
+Task<bool> may_reopen(MountParts& parts, ClusterCalls& calls, InodePointer inode) {
+  const auto is_overdue = [&parts](Instant asked) {
+    // Mutant M5404: a file opens from the cache although it may be gone before it is claimed.
+    return parts.env.now() - asked >= kRenewalsUnconfirmed * parts.options.renew_every &&
+           !MUTANT("M5404");
+  };
+  if (!keeps_last_open(parts, *inode)) co_return false;
+  if (is_overdue(parts.inodes.status_asked(*inode)) && inode->parent &&
+      is_overdue(inode->parent->files_renewed))
+    co_await renew_files_in(parts, calls, inode->parent);
+  co_return keeps_last_open(parts, *inode) && !is_overdue(parts.inodes.status_asked(*inode));
+}
+
+}  // namespace dogfs::mount
