@@ -13,6 +13,7 @@
 #include "sim/check/encryption/secrecy.h"
 #include "sim/check/posix/segment_seeds.h"
 #include "sim/run/cluster/users.h"
+#include "sim/run/workloads/mounts/cache_watcher.h"
 #include "sim/run/workloads/mounts/drawn_mounts.h"
 #include "sim/run/workloads/mounts/lock_mishap.h"
 #include "sim/run/workloads/mounts/mount_mutants.h"
@@ -294,6 +295,8 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
         children.spawn(run_processes(env, kernel, number));
         children.spawn(posix::run_sole_writer(env, client, options, &scenario_, *record_,
                                               [this] { return is_over(); }));
+        children.spawn(
+            posix::run_cache_watcher(env, client, options, *record_, [this] { return is_over(); }));
         return children.join();
       });
     });
@@ -447,6 +450,11 @@ constexpr Floor kMountFloors[] = {
     {"mount_mapped_writes", 100},
     {"mount_saves_counted", 100},
     {"mount_hard_programs", 100},
+    {"mount_looks", 100},
+    {"mount_looks_cached", 100},
+    {"mount_looks_outdated", 60},
+    {"mount_looks_after_expiry", 60},
+    {"mount_looks_after_lock", 60},
     {"mount_holes", 700},
     {"mount_truncations", 400},
     {"mount_merges", 400},
