@@ -8,6 +8,7 @@ set(DOGFS_HOT
   tools/bench/data/null_system.cc
   tools/bench/data/pattern.cc
   tools/bench/metadata/null_log.cc
+  tools/bench/mount/null_mount.cc
 )
 
 # These share a second unit: a private name collides in the first, and a macro cannot rename it; or
