@@ -44,7 +44,8 @@ std::map<std::string, std::string> cost_breaches(const CountedCosts& counted, ui
 
 TEST_CASE("each everyday operation has one row of ceilings for 1, 4 and 16 groups") {
   std::multiset<std::pair<std::string, uint32_t>> wanted, found;
-  for (const auto operations : {everyday_operations(), mount_operations()})
+  for (const auto operations :
+       {everyday_operations(), mount_operations(), cached_mount_operations()})
     for (const EverydayOperation& operation : operations)
       for (const uint32_t groups : {1, 4, 16}) wanted.emplace(operation.name, groups);
   for (const CostRow& row : cost_ceilings()) found.emplace(row.operation, row.groups);

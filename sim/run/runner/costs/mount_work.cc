@@ -24,6 +24,10 @@ constexpr uint32_t kPieces = 30;
 constexpr uint64_t kPieceEvery = 1 << 20;
 constexpr uint64_t kPageBytes = 4 << 10;
 constexpr uint64_t kUntarredBytes = 10'000;
+constexpr uint64_t kModuleBytes = 100;
+constexpr uint32_t kModules = 20;
+constexpr uint32_t kRemovedFiles = 4;
+constexpr Duration kOpensKeptFor = 10s;
 constexpr mount::OpenMode kUpdates{.reads = true, .writes = true};
 
 std::string numbered(std::string_view stem, uint32_t i) { return fmt::format("{}-{}", stem, i); }
@@ -171,6 +175,69 @@ Called free_space(Kernel* kernel, Workbench, uint32_t) {
   co_return expect(space.free_bytes > 0);
 }
 
+// As git checks a file out: lstat, create, write, fstat and close.
+Called clone_file(Kernel* kernel, Workbench, uint32_t i) {
+  const std::string name = numbered("cloned", i);
+  CO_TRY_VOID(expect(!co_await kernel->look_up(kernel->root(), name, 1)));
+  CO_TRY(file, co_await open(kernel, name, {.writes = true, .exclusive = true}));
+  CO_TRY_VOID(co_await kernel->write(file, 0, bytes_of(kModuleBytes)));
+  CO_TRY_VOID(co_await kernel->stat(file.node));
+  co_return co_await kernel->close(file);
+}
+
+Called make_package(Kernel* kernel, std::string name, uint32_t modules) {
+  CO_TRY(directory, co_await kernel->make(kernel->root(), std::move(name),
+                                          {.is_directory = true, .mode = 0755}));
+  for (uint32_t i = 0; i < modules; ++i) {
+    CO_TRY(file, co_await kernel->open(directory, numbered("module", i), {1, kUpdates, true}));
+    CO_TRY_VOID(co_await kernel->write(file, 0, bytes_of(kModuleBytes)));
+    CO_TRY_VOID(co_await kernel->close(file));
+  }
+  co_return Succeeded();
+}
+
+Called make_removed_tree(Kernel* kernel, Workbench, uint32_t i) {
+  return make_package(kernel, numbered("removed", i), kRemovedFiles);
+}
+
+// As rm -r, which first looks whether the directory is empty.
+Called remove_recursively(Kernel* kernel, Workbench, uint32_t i) {
+  kernel->shrink();
+  CO_TRY(directory, co_await kernel->look_up(kernel->root(), numbered("removed", i)));
+  CO_TRY_VOID(co_await kernel->list(directory, 1));
+  CO_TRY(listed, co_await kernel->list(directory));
+  for (const auto& [name, found] : listed) {
+    CO_TRY_VOID(co_await kernel->look_up(directory, name));
+    CO_TRY_VOID(co_await kernel->remove(directory, name, false));
+  }
+  co_return co_await kernel->remove(kernel->root(), numbered("removed", i), true);
+}
+
+Called make_imported_package(Kernel* kernel, Workbench, uint32_t i) {
+  if (i > 0) co_return Succeeded();
+  co_return co_await make_package(kernel, "package", kModules);
+}
+
+// As Python: it lists the package, and looks for another form of each module before it reads it.
+Called import_package(Kernel* kernel, Workbench, uint32_t) {
+  CO_TRY(directory, co_await kernel->look_up(kernel->root(), "package"));
+  CO_TRY(listed, co_await kernel->list(directory));
+  for (const auto& [name, found] : listed) {
+    CO_TRY_VOID(co_await kernel->stat(directory));
+    CO_TRY_VOID(expect(!co_await kernel->look_up(directory, name + ".so")));
+    CO_TRY(file, co_await kernel->open(directory, name, {1, {.reads = true}}));
+    CO_TRY(bytes, co_await kernel->read(file, 0, kPageBytes));
+    CO_TRY_VOID(co_await kernel->close(file));
+    CO_TRY_VOID(expect(bytes.size() == kModuleBytes));
+  }
+  co_return expect(listed.size() == kModules);
+}
+
+Called import_later(Kernel* kernel, Workbench bench, uint32_t i) {
+  co_await bench.env.sleep(kOpensKeptFor);
+  co_return co_await import_package(kernel, bench, i);
+}
+
 template <Called (*kCall)(Kernel*, Workbench, uint32_t)>
 Task<Result<void>> on_mount(Workbench bench, uint32_t i) {
   const auto done = co_await kCall(bench.kernel, bench, i);
@@ -199,6 +266,13 @@ constexpr EverydayOperation kOperations[] = {
     {"mount-unlink", on_mount<unlink>, kCalls},
     {"mount-rmdir", on_mount<remove_directory>, kCalls},
     {"mount-statfs", on_mount<free_space>, kCalls},
+    {"mount-clone", on_mount<clone_file>, kCalls},
+    {"mount-rm-r", on_mount<remove_recursively>, 8, 1, on_mount<make_removed_tree>},
+};
+
+constexpr EverydayOperation kCachedOperations[] = {
+    {"mount-import", on_mount<import_package>, 8, 1, on_mount<make_imported_package>},
+    {"mount-import-later", on_mount<import_later>, 1},
 };
 
 Task<Result<void>> put_listed(Workbench bench, uint32_t i) {
@@ -211,6 +285,7 @@ Task<Result<void>> put_listed(Workbench bench, uint32_t i) {
 }  // namespace mounted
 
 std::span<const EverydayOperation> mount_operations() { return mounted::kOperations; }
+std::span<const EverydayOperation> cached_mount_operations() { return mounted::kCachedOperations; }
 
 Task<Result<void>> fill_for_mount(Workbench bench) {
   CO_TRY_VOID(co_await change_object(bench.client, metadata::CreateBucket{"mounted", {}}));
