@@ -21,11 +21,22 @@ double in_seconds(std::chrono::nanoseconds time) {
   return std::chrono::duration<double>(time).count();
 }
 
-nlohmann::json bounds_of(const std::vector<sim::Shortfall>& figures, const char* bound) {
+nlohmann::json bounds_of(const std::vector<sim::MissedFloor>& floors) {
   nlohmann::json rows = nlohmann::json::array();
-  for (const auto& figure : figures)
+  for (const auto& missed : floors)
+    rows.push_back({{"figure", missed.floor.figure},
+                    {"count_min", missed.floor.count_min},
+                    {"seeds", fmt::format("{}..{}", missed.first_seed, missed.last_seed)},
+                    {"reached", missed.reached},
+                    {"demanded", missed.demanded}});
+  return rows;
+}
+
+nlohmann::json bounds_of(const std::vector<sim::BrokenCeiling>& ceilings) {
+  nlohmann::json rows = nlohmann::json::array();
+  for (const auto& broken : ceilings)
     rows.push_back(
-        {{"figure", figure.figure}, {"reached", figure.reached}, {bound, figure.demanded}});
+        {{"figure", broken.figure}, {"reached", broken.reached}, {"allowed", broken.allowed}});
   return rows;
 }
 
@@ -73,8 +84,8 @@ void RunReport::print_summary(const Totals& totals, const Bounds& bounds) const 
                             {"simulated_seconds_per_second", simulated},
                             {"events_per_second", events},
                             {"figures", totals.figures},
-                            {"below_floor", bounds_of(bounds.below, "demanded")},
-                            {"above_ceiling", bounds_of(bounds.above, "allowed")}};
+                            {"below_floor", bounds_of(bounds.below)},
+                            {"above_ceiling", bounds_of(bounds.above)}};
   if (service_.runs > 0) summary["service"] = service_json(service_);
   output_.object(summary);
   print_service(output_, service_);
@@ -82,12 +93,10 @@ void RunReport::print_summary(const Totals& totals, const Bounds& bounds) const 
       fmt::format("{}, {} failed, in {:.1f} s: {:.2f} seeds/s, {:.0f} simulated "
                   "seconds per second, {:.0f} events/s",
                   counted(totals.seeds, "seed"), totals.failed, real, seeds, simulated, events));
-  for (const auto& figure : bounds.below)
-    output_.line(fmt::format("below its floor: {} is {}, {} demanded", figure.figure,
-                             figure.reached, figure.demanded));
+  for (const auto& missed : bounds.below) output_.line(sim::describe(missed));
   for (const auto& figure : bounds.above)
     output_.line(fmt::format("above its ceiling: {} is {}, {} allowed", figure.figure,
-                             figure.reached, figure.demanded));
+                             figure.reached, figure.allowed));
 }
 
 void RunReport::print_failures() const {

@@ -17,7 +17,8 @@ class Output;
 
 // Figures out of bounds.
 struct Bounds {
-  std::vector<sim::Shortfall> below, above;
+  std::vector<sim::MissedFloor> below;
+  std::vector<sim::BrokenCeiling> above;
   bool kept() const { return below.empty() && above.empty(); }
 };
 

@@ -59,6 +59,7 @@ void Totals::add(const sim::RunResult& result) {
   events += result.events;
   simulated += result.simulated;
   for (const auto& [name, count] : result.tally) figures[name] += count;
+  coverage.add(result.seed, result.tally);
 }
 
 sim::Scenario scenario_of(const SeedRunsOptions& options, uint64_t seed) {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/check/floors.h"
+#include "sim/run/runner/floors.h"
 #include "sim/run/scenario/scenario.h"
 #include "tools/sim/run_line.h"
 
@@ -42,6 +42,7 @@ struct Totals {
   uint64_t events = 0;
   Duration simulated{};
   sim::Tally figures;
+  sim::Coverage coverage;
   std::chrono::steady_clock::duration real{};
 
   void add(const sim::RunResult& result);

@@ -81,7 +81,7 @@ Result<void> run_command(Output& output, const SimOptions& options) {
   // Floors are for all kinds of drawn runs together: a scenario stages what it stages.
   Bounds bounds;
   if (!runs.scenario && runs.step == 1) {
-    bounds.below = sim::below_floors(totals.figures, totals.seeds);
+    bounds.below = totals.coverage.missed_floors();
     bounds.above = sim::above_ceilings(totals.figures, totals.seeds);
   }
   if (options.figures) report.print_figures(totals.figures);

@@ -1,6 +1,9 @@
 #include "sim/run/runner/floors.h"
 
-#include <functional>
+#include <algorithm>
+#include <optional>
+
+#include <fmt/format.h>
 
 #include "sim/run/workloads/workloads.h"
 
@@ -8,8 +11,11 @@ namespace dogfs::sim {
 
 namespace {
 
-// About a third of what a thousand drawn seeds give, so that a fault that is hardly drawn any more,
-// or does nothing, is noticed. ".effect" counts what changed something somebody saw.
+// Among hundreds of stretches chance alone lets one miss a rare situation. So each floor is excused
+// once for so many stretches.
+constexpr uint64_t kStretchesPerExcuse = 25;
+
+// ".effect" counts the faults that changed something that somebody saw.
 constexpr Floor kFloors[] = {
     {"elections", 2'000},
     {"requests_relayed", 30'000},
@@ -141,46 +147,104 @@ constexpr Floor kFloors[] = {
     {"wall_clock", 300},
 };
 
-std::vector<Floor> with_workloads(std::span<const Floor> common,
-                                  std::vector<Floor> WorkloadKind::* own) {
-  std::vector<Floor> all(common.begin(), common.end());
+template <class Bound>
+std::vector<Bound> with_workloads(std::span<const Bound> common,
+                                  std::vector<Bound> WorkloadKind::* own) {
+  std::vector<Bound> all(common.begin(), common.end());
   for (const WorkloadKind& kind : workload_kinds())
     all.insert(all.end(), (kind.*own).begin(), (kind.*own).end());
   return all;
 }
 
-template <class Breaks>
-std::vector<Shortfall> outside(std::span<const Floor> bounds, const Tally& tally, uint64_t seeds,
-                               Breaks breaks) {
-  std::vector<Shortfall> outside;
-  if (seeds < kFloorSeedsMin) return outside;
-  for (const Floor& bound : bounds) {
-    const auto found = tally.find(bound.figure);
-    const uint64_t reached = found == tally.end() ? 0 : found->second;
-    const uint64_t demanded = bound.per_thousand_seeds * seeds / 1000;
-    if (breaks(reached, demanded)) outside.push_back({bound.figure, reached, demanded});
-  }
-  return outside;
+uint64_t figure_or_zero(const Tally& tally, std::string_view figure) {
+  const auto found = tally.find(figure);
+  return found == tally.end() ? 0 : found->second;
 }
+
+struct CoveredSeeds {
+  uint64_t first = 0;
+  uint64_t last = 0;
+  uint64_t count = 0;
+  std::vector<uint64_t> reached = std::vector<uint64_t>(floors().size());
+
+  void add(uint64_t seed, const std::vector<bool>& met) {
+    if (count++ == 0) first = seed;
+    last = seed;
+    for (size_t i = 0; i < met.size(); ++i) reached[i] += met[i] ? 1 : 0;
+  }
+  std::optional<MissedFloor> judge(size_t index) const {
+    const uint64_t demanded = seeds_demanded(floors()[index], count);
+    if (reached[index] >= demanded) return std::nullopt;
+    return MissedFloor{floors()[index], first, last, reached[index], demanded};
+  }
+};
 
 }  // namespace
 
 std::span<const Floor> floors() {
-  static const std::vector<Floor> kAll = with_workloads(kFloors, &WorkloadKind::floors);
+  static const auto kAll = with_workloads<Floor>(kFloors, &WorkloadKind::floors);
   return kAll;
 }
 
-std::span<const Floor> ceilings() {
-  static const std::vector<Floor> kAll = with_workloads({}, &WorkloadKind::ceilings);
+std::span<const FigureCeiling> ceilings() {
+  static const auto kAll = with_workloads<FigureCeiling>({}, &WorkloadKind::ceilings);
   return kAll;
 }
 
-std::vector<Shortfall> below_floors(const Tally& tally, uint64_t seeds) {
-  return outside(floors(), tally, seeds, std::less<>());
+// The square root of a count of seeds has a standard deviation of about 1/2 at most. So the demand
+// is (sqrt(expected) - 2)^2, which is expected + 4 - sqrt(16 expected).
+uint64_t seeds_demanded(const Floor& floor, uint64_t seeds) {
+  if (seeds < kFloorSeedsMin) return 0;
+  const uint64_t expected = std::max<uint64_t>(4, floor.per_thousand_seeds * seeds / 1000);
+  uint64_t root = 0;
+  while (root * root < 16 * expected) ++root;
+  return std::max(expected + 4 - root, std::min<uint64_t>(1, seeds / kStretchSeeds));
 }
 
-std::vector<Shortfall> above_ceilings(const Tally& tally, uint64_t seeds) {
-  return outside(ceilings(), tally, seeds, std::greater<>());
+std::string describe(const MissedFloor& missed) {
+  return fmt::format("below its floor: {} reached {} in {} of the seeds {}..{}, {} demanded",
+                     missed.floor.figure, missed.floor.count_min, missed.reached, missed.first_seed,
+                     missed.last_seed, missed.demanded);
+}
+
+void Coverage::add(uint64_t seed, const Tally& tally) {
+  std::vector<bool>& met = met_[seed];
+  met.clear();
+  for (const Floor& floor : floors())
+    met.push_back(figure_or_zero(tally, floor.figure) >= floor.count_min);
+}
+
+std::vector<MissedFloor> Coverage::missed_floors() const {
+  CoveredSeeds all, current;
+  std::vector<CoveredSeeds> stretches;
+  for (const auto& [seed, met] : met_) {
+    if (current.count == kStretchSeeds || seed != current.last + 1) current = {};
+    all.add(seed, met);
+    current.add(seed, met);
+    if (current.count == kStretchSeeds) stretches.push_back(current);
+  }
+  std::vector<MissedFloor> missed;
+  for (size_t i = 0; i < floors().size(); ++i) {
+    std::vector<MissedFloor> in_stretches;
+    for (const CoveredSeeds& stretch : stretches)
+      if (const auto miss = stretch.judge(i)) in_stretches.push_back(*miss);
+    if (const auto miss = all.judge(i))
+      missed.push_back(*miss);
+    else if (in_stretches.size() > stretches.size() / kStretchesPerExcuse)
+      missed.push_back(in_stretches.front());
+  }
+  return missed;
+}
+
+std::vector<BrokenCeiling> above_ceilings(const Tally& tally, uint64_t seeds) {
+  std::vector<BrokenCeiling> broken;
+  if (seeds < kFloorSeedsMin) return broken;
+  for (const FigureCeiling& ceiling : ceilings()) {
+    const uint64_t reached = figure_or_zero(tally, ceiling.figure);
+    const uint64_t allowed = ceiling.per_thousand_seeds * seeds / 1000;
+    if (reached > allowed) broken.push_back({ceiling.figure, reached, allowed});
+  }
+  return broken;
 }
 
 }  // namespace dogfs::sim

@@ -4,7 +4,9 @@
 // Pure.
 
 #include <cstdint>
+#include <map>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -14,16 +16,39 @@ namespace dogfs::sim {
 
 std::span<const Floor> floors();
 
-struct Shortfall {
-  std::string_view figure;
-  uint64_t reached;
+// How many of `seeds` must meet the situation: the expected number less four standard deviations,
+// and at least one of kStretchSeeds.
+uint64_t seeds_demanded(const Floor& floor, uint64_t seeds);
+
+struct MissedFloor {
+  Floor floor;
+  uint64_t first_seed;
+  uint64_t last_seed;
+  uint64_t reached;  // in seeds
   uint64_t demanded;
 };
-// Empty when the range is too short to judge.
-std::vector<Shortfall> below_floors(const Tally& tally, uint64_t seeds);
+std::string describe(const MissedFloor& missed);
 
-// The same the other way: what an oracle gave up must stay rare, or it is green for nothing.
-std::span<const Floor> ceilings();
-std::vector<Shortfall> above_ceilings(const Tally& tally, uint64_t seeds);
+// The situations that each seed has met.
+class Coverage {
+ public:
+  // In any order. The last tally of a seed counts.
+  void add(uint64_t seed, const Tally& tally);
+  // Judges all seeds together, and each stretch. Names a floor at most once.
+  std::vector<MissedFloor> missed_floors() const;
+
+ private:
+  std::map<uint64_t, std::vector<bool>> met_;  // by seed, in the order of floors()
+};
+
+struct BrokenCeiling {
+  std::string_view figure;
+  uint64_t reached;
+  uint64_t allowed;
+};
+
+// An oracle must seldom give up, or it is green for nothing. `tally` has the sums of the seeds.
+std::span<const FigureCeiling> ceilings();
+std::vector<BrokenCeiling> above_ceilings(const Tally& tally, uint64_t seeds);
 
 }  // namespace dogfs::sim

@@ -101,7 +101,7 @@ struct WorkloadKind {
   void (*redraw)(uint64_t seed, Scenario&) = nullptr;
   std::vector<std::string_view> figures = {};  // that every run reports, also without the workload
   std::vector<Floor> floors = {};
-  std::vector<Floor> ceilings = {};
+  std::vector<FigureCeiling> ceilings = {};
   std::vector<std::vector<Mutant>> mutants = {};
 };
 

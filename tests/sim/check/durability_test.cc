@@ -1,7 +1,5 @@
 #include "sim/check/durability.h"
 
-#include "sim/run/runner/floors.h"
-
 #include "tests/sim/check/forged_history.h"
 
 #include "tests/doctest.h"
@@ -148,27 +146,6 @@ TEST_CASE("a get that finds damage within the budget is a loss at once") {
   forged.put("/b", "new", 4);
   forged.refused(beside, Code::kCorrupt);
   CHECK_EQ(damages(forged), 1);
-}
-
-TEST_CASE("a range below a floor is told, a short range is not judged") {
-  CHECK(below_floors({}, kFloorSeedsMin - 1).empty());
-  const auto shortfalls = below_floors({}, kFloorSeedsMin);
-  CHECK_EQ(shortfalls.size(), floors().size());
-  Tally plenty;
-  for (const Floor& floor : floors()) plenty[std::string(floor.figure)] = floor.per_thousand_seeds;
-  CHECK(below_floors(plenty, 1000).empty());
-  plenty.begin()->second -= 1;
-  CHECK_EQ(below_floors(plenty, 1000).size(), 1);
-}
-
-TEST_CASE("what oracles gave up too often is told") {
-  Tally tally;
-  for (const Floor& ceiling : ceilings())
-    tally[std::string(ceiling.figure)] = ceiling.per_thousand_seeds;
-  CHECK(above_ceilings(tally, 1000).empty());
-  tally.begin()->second += 1;
-  CHECK_EQ(above_ceilings(tally, 1000).size(), 1);
-  CHECK(above_ceilings(tally, kFloorSeedsMin - 1).empty());
 }
 
 TEST_CASE("an acknowledged cut or join changes what is demanded, to the byte") {

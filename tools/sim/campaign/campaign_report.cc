@@ -111,12 +111,11 @@ Result<void> report_campaign(Output& output, const Ledger& ledger, const Campaig
   std::vector<std::string> bounds;
   if (terms.scenario.empty() && missing + failed == 0) {
     const Totals& totals = ledger.totals();
-    for (const auto& figure : sim::below_floors(totals.figures, totals.seeds))
-      bounds.push_back(fmt::format("{} is {}, below its floor of {}", figure.figure, figure.reached,
-                                   figure.demanded));
+    for (const auto& missed : totals.coverage.missed_floors())
+      bounds.push_back(sim::describe(missed));
     for (const auto& figure : sim::above_ceilings(totals.figures, totals.seeds))
       bounds.push_back(fmt::format("{} is {}, above its ceiling of {}", figure.figure,
-                                   figure.reached, figure.demanded));
+                                   figure.reached, figure.allowed));
   }
   const bool ok = failed + missing + bounds.size() == 0;
   output.object({{"type", "campaign"},
