@@ -18,7 +18,10 @@ Buffer make_bytes(uint64_t length, uint64_t number) {
   Random random(number);
   for (uint64_t offset = 0; offset < length; offset += 8) {
     const uint64_t word = random.next();
-    std::memcpy(bytes.data() + offset, &word, std::min<uint64_t>(8, length - offset));
+    if (length - offset >= 8)  // a constant size needs no call
+      std::memcpy(bytes.data() + offset, &word, 8);
+    else
+      std::memcpy(bytes.data() + offset, &word, length - offset);
   }
   return std::move(bytes).freeze();
 }

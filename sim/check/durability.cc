@@ -39,20 +39,19 @@ bool touches(const Operation& operation, std::string_view path) {
                              [&](const std::string& named) { return meet(named, path); });
 }
 
-bool meet(const Operation& a, const Operation& b) {
-  return std::ranges::any_of(paths_of(b),
-                             [&](const std::string& path) { return touches(a, path); });
-}
-
 // Whether each of `changes` ran at the same time as another one of the same paths.
 std::vector<bool> find_contended(const std::vector<const Operation*>& changes) {
   std::vector<bool> contended(changes.size());
+  std::vector<std::vector<std::string>> paths(changes.size());
+  const auto paths_meet = [](std::string_view a, std::string_view b) { return meet(a, b); };
   for (size_t i = 0; i < changes.size(); ++i) {
     const Operation& a = *changes[i];
+    paths[i] = paths_of(a);
     for (size_t j = 0; j < i; ++j) {
       const Operation& b = *changes[j];
       if (a.began > b.ended || b.began > a.ended) continue;
-      if (!meet(a, b)) continue;
+      if (contended[i] && contended[j]) continue;
+      if (std::ranges::find_first_of(paths[i], paths[j], paths_meet) == paths[i].end()) continue;
       contended[i] = contended[j] = true;
     }
   }

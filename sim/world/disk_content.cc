@@ -133,8 +133,8 @@ void DiskContent::make_durable(const Change& change, DiskFaultCounts& counts) {
 
 void DiskContent::put_durable(uint64_t offset, ByteView bytes) {
   const uint64_t end = offset + bytes.size();
-  if (end > durable_.size()) durable_.resize(end);
-  if (!bytes.empty()) std::memcpy(durable_.data() + offset, bytes.data(), bytes.size());
+  if (offset > durable_.size()) durable_.resize(offset);
+  durable_.replace(offset, bytes.size(), as_text(bytes));
   rotten_.erase(rotten_.lower_bound(offset), rotten_.lower_bound(end));
   misdirected_.erase(misdirected_.lower_bound(offset), misdirected_.lower_bound(end));
   // A sector written only in part is read first, so it stays unreadable.

@@ -176,6 +176,15 @@ const metadata::StateMachine& MergedLog::state() const {
   return joined_;
 }
 
+// A group with locks may still wait for the outcome of a decided transaction.
+const metadata::StateMachine& MergedLog::state_of_slot(Slot slot) const {
+  for (const auto& [id, group] : groups_) {
+    const metadata::Tables& rows = group.shadow.state().tables();
+    if (rows.group().slots.contains(slot) && rows.locks().empty()) return group.shadow.state();
+  }
+  return state();
+}
+
 Result<> MergedLog::check_groups() const {
   if (!partitioned()) return {};
   const auto all = tables();

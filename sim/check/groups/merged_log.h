@@ -50,6 +50,9 @@ class MergedLog {
   const std::vector<CommittedCommand>& commands() const { return commands_; }
   // The rows of all groups as one state. Its tables last until the next entry is applied.
   const metadata::StateMachine& state() const;
+  // A state that agrees with state() in the rows of this slot. It seldom costs a join. Slot 0 has
+  // the settings and the cluster map.
+  const metadata::StateMachine& state_of_slot(Slot slot) const;
   // The rows of each group, which cost no join.
   std::vector<const metadata::Tables*> tables() const;
   const SnapshotWatch& snapshots() const { return snapshots_; }

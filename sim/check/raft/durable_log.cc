@@ -25,6 +25,7 @@ Result<DurableLog> read_log(const chunk::ShardIdentity& identity, ByteView file)
   DurableLog log{.sealed = chunk::decode_append_seal(origin, seal),
                  .bytes = {},
                  .end = chunk::kAppendHeaderBytes};
+  log.bytes.reserve(file.size());
   while (log.end + chunk::kAppendBatchHeaderBytes <= file.size()) {
     const ByteView header = file.subspan(log.end, chunk::kAppendBatchHeaderBytes);
     const auto batch = chunk::decode_batch_header(origin, log.end, header);

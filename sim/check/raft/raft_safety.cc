@@ -59,20 +59,18 @@ void RaftSafety::note_log(const raft::Member& member, const raft::Log& log) {
   const uint64_t last = log.last().index.value;
   if (mirror.base + mirror.terms.size() == last && mirror.term_at(last) == log.last().term) return;
 
-  std::deque<Term> fresh;
   uint64_t index = last;
   for (; index >= first; --index) {
     const raft::Entry* entry = log.at(LogIndex(index));
     if (entry == nullptr || mirror.term_at(index) == entry->term) break;
     note_entry(member, log, *entry);
-    fresh.push_front(entry->term);
   }
   if (mirror.term_at(index)) {
     mirror.terms.resize(index - mirror.base);
   } else {
     mirror = {.base = index, .terms = {}};
   }
-  mirror.terms.insert(mirror.terms.end(), fresh.begin(), fresh.end());
+  while (index < last) mirror.terms.push_back(log.at(LogIndex(++index))->term);
 }
 
 // What a snapshot ends with was committed, so the ledger knows its term.

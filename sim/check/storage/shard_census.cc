@@ -179,25 +179,18 @@ void ShardCensus::check_sealed(BlockId id) {
   if (row && row->state == BlockState::kSealed && row->has_log()) check_logs(id, *row);
 }
 
-void ShardCensus::check_acknowledged(metadata::FileHandle file) {
-  const auto row = state_.tables().file(file);
-  if (!row) return;  // removed, or replaced, before the answer arrived
-  for (const metadata::Extent& extent : row->extents) {
-    const auto block = state_.tables().block(extent.block);
-    CHECK(block.has_value(), "block {} of a file has no row", extent.block);
-    if (block->pack && block->has_log() && extent.length > 0)
-      check_packed(extent.block, *block, extent.block_offset + extent.length);
-    if (block->is_garbage() || block->unsealed() || block->has_log()) continue;
-    const uint32_t held = check_block(extent.block, *block);
-    // Stand-in replicas owe the margin of the storage policy that was asked for.
-    const placement::Policy asked = block->stands_in_for.value_or(block->policy);
-    const uint32_t needed = block->policy.data_shards() + asked.min_shards() - asked.data_shards();
-    if (held >= needed) continue;
-    violations_.add(Oracle::kDurability,
-                    "a put was acknowledged with {} durable shards of block {}"
-                    ", {} needs {}",
-                    held, extent.block, asked.text(), needed);
-  }
+void ShardCensus::check_acknowledged(const metadata::Extent& extent, const BlockRow& block) {
+  if (block.pack && block.has_log() && extent.length > 0)
+    check_packed(extent.block, block, extent.block_offset + extent.length);
+  if (block.is_garbage() || block.unsealed() || block.has_log()) return;
+  const uint32_t held = check_block(extent.block, block);
+  // Stand-in replicas owe the margin of the storage policy that was asked for.
+  const placement::Policy asked = block.stands_in_for.value_or(block.policy);
+  const uint32_t needed = block.policy.data_shards() + asked.min_shards() - asked.data_shards();
+  if (held >= needed) return;
+  violations_.add(Oracle::kDurability,
+                  "a put was acknowledged with {} durable shards of block {}, {} needs {}", held,
+                  extent.block, asked.text(), needed);
 }
 
 void ShardCensus::check_verdicts(const metadata::JudgeShards& judge) {

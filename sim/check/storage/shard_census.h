@@ -59,9 +59,9 @@ class ShardCensus {
   // Every sealed block. kDurability for a shard that is not there, soundly, and for a block whose
   // sound shards are not all of one code word.
   void check_blocks();
-  // The blocks of one file, at the moment that its writer is told it is done: as check_blocks(),
-  // and at least min_shards of each must have become durable (P2).
-  void check_acknowledged(metadata::FileHandle file);
+  // An extent of a file, at the moment that its writer is told it is done: as check_blocks(),
+  // and at least min_shards must have become durable (P2). Reads only the state's settings and map.
+  void check_acknowledged(const metadata::Extent& extent, const metadata::BlockRow& block);
   // Files were just given bytes of this block, so its shards must be durable.
   void check_moved(BlockId id);
   // An append block, at the moment that its length is fixed: its holders have its bytes and the

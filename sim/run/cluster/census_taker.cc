@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/namespace/rules/invariants.h"
 #include "core/namespace/store/tables.h"
 #include "core/proto/namespace_codec.h"
@@ -67,18 +68,30 @@ void CensusTaker::acknowledged(const Operation& operation) {
   const auto entry = std::ranges::lower_bound(commands, merged, {}, &CommittedCommand::position);
   if (entry == commands.end() || entry->position != merged) return;
   if (std::holds_alternative<metadata::PutInline>(entry->command.operation)) ++inline_puts_;
-  if (std::holds_alternative<metadata::PutPacked>(entry->command.operation)) {
+  const auto row_of = [this](BlockId block) {
+    return shadow_.state_of_slot(slot_of(block)).tables().block(block);
+  };
+  const auto check = [this](const metadata::Extent& extent, const metadata::BlockRow& block) {
+    ShardCensus(shadow_.state_of_slot(Slot(0)), disks_, counts_puts_, violations_)
+        .check_acknowledged(extent, block);
+  };
+  if (const auto* put = std::get_if<metadata::PutPacked>(&entry->command.operation)) {
     ++packed_puts_;
-    const auto found = shadow_.state().stat(operation.path);
-    if (found && found->kind == metadata::EntryKind::kFile)  // the same, or one that came later
-      ShardCensus(shadow_.state(), disks_, counts_puts_, violations_)
-          .check_acknowledged({found->home, found->id});
+    if (const auto block = row_of(put->block); block && !block->is_garbage())
+      check({.length = put->length, .block = put->block, .block_offset = put->block_offset},
+            *block);
     return;
   }
   const auto* publish = std::get_if<metadata::Publish>(&entry->command.operation);
   if (publish == nullptr) return;  // inline, or for check_linearizability to say
   ++puts_;
-  ShardCensus(shadow_.state(), disks_, counts_puts_, violations_).check_acknowledged(publish->file);
+  const auto file = shadow_.state_of_slot(slot_of(publish->file.file)).tables().file(publish->file);
+  if (!file) return;  // removed, or replaced, before the answer arrived
+  for (const metadata::Extent& extent : file->extents) {
+    const auto block = row_of(extent.block);
+    CHECK(block.has_value(), "block {} of a file has no row", extent.block);
+    check(extent, *block);
+  }
 }
 
 void CensusTaker::look(Instant now) {

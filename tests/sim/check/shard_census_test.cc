@@ -127,7 +127,11 @@ class Forgery {
   }
   uint64_t lies() {
     Violations violations;
-    ShardCensus(machine_.state(), views_, counts_, violations).check_acknowledged(file_);
+    const metadata::Tables& tables = machine_.state().tables();
+    const auto file = tables.file(file_).value_or(metadata::FileRow());
+    for (const metadata::Extent& extent : file.extents)
+      ShardCensus(machine_.state(), views_, counts_, violations)
+          .check_acknowledged(extent, *tables.block(extent.block));
     return violations.count(Oracle::kDurability);
   }
   // Violations of a verdict that this shard is lost.
