@@ -1,7 +1,6 @@
 #include "sim/run/runner/swarm/swarm.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,6 +14,7 @@
 #include "sim/run/runner/overload/drawn_storm.h"
 #include "sim/run/runner/service/drawn_service.h"
 #include "sim/run/runner/swarm/drawn_corners.h"
+#include "sim/run/runner/swarm/reserved_seeds.h"
 #include "sim/run/workloads/aging/drawn_aging.h"
 #include "sim/run/workloads/groups/drawn_aims.h"
 #include "sim/run/workloads/groups/drawn_groups.h"
@@ -421,18 +421,26 @@ void draw_access_keys(Random random, Scenario& scenario) {
   if (scenario.guarding.change_every > 0s && random.chance(1, 3)) scenario.guarding.key_makers = 12;
 }
 
-// In half of the runs somebody asks for the status all the time. A drill follows most runs.
+// In half of the runs somebody asks for the status all the time.
 void draw_operations(Random random, Scenario& scenario) {
   if (random.chance(1, 2)) scenario.status_every = draw_duration(random, 300ms, 2s);
-  const uint64_t drill = random.below(12);
-  if (drill < 4) scenario.drill = drill == 0 ? Drill::kRollback : Drill::kMaintenance;
-  if (drill == 4) scenario.drill = Drill::kRecovery;
-  if (drill == 5) scenario.drill = Drill::kOrphans;
-  if (drill == 6 && random.chance(1, 2)) scenario.drill = Drill::kLostGroup;
-  if (drill == 6 && scenario.drill == Drill::kNone) scenario.drill = Drill::kBacklog;
-  constexpr std::array kSmallDrills{Drill::kClock, Drill::kMemory, Drill::kLargeDisk};
-  if (drill == 9 || drill == 10) scenario.drill = kSmallDrills.at(random.below(3));
-  if (drill == 11) scenario.drill = Drill::kLayout;
+}
+
+// A prime, so that each drill follows every kind of run.
+constexpr uint64_t kDrillTurns = 37;
+
+// The drills take turns, so that no stretch of seeds misses a drill.
+Drill drill_in_turn(uint64_t seed) {
+  constexpr std::pair<Drill, uint64_t> kTurns[] = {
+      {Drill::kMaintenance, 9}, {Drill::kRollback, 3},  {Drill::kRecovery, 3}, {Drill::kOrphans, 4},
+      {Drill::kLayout, 3},      {Drill::kLostGroup, 2}, {Drill::kBacklog, 2},  {Drill::kClock, 2},
+      {Drill::kMemory, 2},      {Drill::kLargeDisk, 2}};
+  uint64_t turn = seed % kDrillTurns * 10 % kDrillTurns;  // neighbours get different drills
+  for (const auto& [drill, turns] : kTurns) {
+    if (turn < turns) return drill;
+    turn -= turns;
+  }
+  return Drill::kNone;
 }
 
 // A calm cluster shows few faults, so most runs end soon behind the last. The others, and those in
@@ -457,9 +465,7 @@ void sort_faults(Scenario& scenario) {
   });
 }
 
-}  // namespace
-
-Scenario draw_scenario(uint64_t seed) {
+Scenario draw_unreserved_scenario(uint64_t seed) {
   if (is_storm_seed(seed)) return draw_storm_scenario(seed);
   if (is_aging_seed(seed)) return draw_aging_scenario(seed);
   if (is_corner_seed(seed)) return draw_corner_scenario(seed);
@@ -468,6 +474,22 @@ Scenario draw_scenario(uint64_t seed) {
   for (const WorkloadKind& kind : workload_kinds())
     if (kind.redraw != nullptr) kind.redraw(seed, scenario);
   sort_faults(scenario);
+  return scenario;
+}
+
+}  // namespace
+
+Scenario draw_scenario(uint64_t seed) {
+  // Keeps the kind of run and the drill, and leads far beyond the seeds of a campaign.
+  constexpr uint64_t kStride = 2 * kReservedPeriod * kDrillTurns * 1'000'003;
+  constexpr uint64_t kDrawsMax = 2000;  // then the floors report that the situation is gone
+  Scenario scenario = draw_unreserved_scenario(seed);
+  for (const ReservedSeed& reserved : reserved_seeds()) {
+    if (seed % kReservedPeriod != reserved.remainder) continue;
+    for (uint64_t i = 1; i < kDrawsMax && !reserved.accepts(scenario); ++i)
+      scenario = draw_unreserved_scenario(seed + i * kStride);
+    scenario.name = fmt::format("seed {}", seed);
+  }
   return scenario;
 }
 
@@ -496,6 +518,7 @@ Scenario draw_swarm_scenario(uint64_t seed) {
   draw_large_puts(random.fork("large puts"), scenario);
   draw_readers(random.fork("readers"), scenario);
   draw_operations(random.fork("operations"), scenario);
+  scenario.drill = drill_in_turn(seed);
   draw_lease_drift(random.fork("lease drift"), scenario.cluster);
   draw_default_cells(random.fork("default cells"), scenario);
   draw_small_disks(random.fork("small disks"), scenario);

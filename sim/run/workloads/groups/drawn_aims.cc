@@ -26,15 +26,15 @@ class AimDraw {
           latest_);
   }
   void elections() {
-    for (uint64_t i = random_.below(3); i > 0; --i)
+    for (uint64_t i = random_.below(4); i > 0; --i)
       aim(one_of({FaultStep::kGroupElection, FaultStep::kFirstCommit}), latest_);
   }
   void splits() {
-    for (uint64_t i = random_.between(1, 2); i > 0; --i)
+    for (uint64_t i = random_.between(2, 3); i > 0; --i)
       aim(one_of({FaultStep::kSplit, FaultStep::kConfirmation}), kSplitsAwaitedUntil);
   }
   void moves() {
-    for (uint64_t i = random_.between(2, 4); i > 0; --i)
+    for (uint64_t i = random_.between(3, 5); i > 0; --i)
       aim(one_of({FaultStep::kJoint, FaultStep::kFinal}), latest_ / 2);
   }
   // The coordinator dies when its followers have a decision and do not know that it is committed.

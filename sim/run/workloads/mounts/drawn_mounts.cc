@@ -22,7 +22,7 @@ void draw_partial_mount_faults(Random random, Scenario& scenario) {
                                    {FaultKind::kBandwidth, 32 << 10, 512 << 10},
                                    {FaultKind::kPartition, 0, 0}};
   for (const Partial& partial : kPartials) {
-    if (!random.chance(1, 4)) continue;
+    if (!random.chance(1, 3)) continue;
     Fault& fault = scenario.faults.emplace_back(
         Fault{.at = draw_milliseconds(random, 4000, 30'000),
               .kind = partial.kind,

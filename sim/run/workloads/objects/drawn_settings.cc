@@ -133,7 +133,7 @@ model::Site draw_site(Random random) {
   model::Policy& carols = site.user_policies[std::to_underlying(model::Who::kCarol)];
   carols.push_back({.actions = {random.chance(1, 2) ? "s3:*" : "s3:Get*", "s3:List*"}});
   for (uint64_t i = random.below(3); i > 0; --i) carols.push_back(draw_statement(random));
-  site.trash = random.chance(1, 2);
+  site.trash = random.chance(2, 3);
   site.day = 2s;
   return site;
 }

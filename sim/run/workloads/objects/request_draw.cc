@@ -413,7 +413,9 @@ class RequestSource::Draw {
 
   void trash() {
     request_ = {.verb = Verb::kListTrash, .via = Interface::kNative};
-    const std::string key = plain_key(false);
+    std::string key = plain_key(false);
+    // Only a key at the top can be restored over REST.
+    for (int i = 0; i < 2 && key.contains('/'); ++i) key = plain_key(false);
     if (source_.trash_.empty() || key.empty() || one_in(3)) return;
     request_.verb = Verb::kRestore;
     request_.key = key;

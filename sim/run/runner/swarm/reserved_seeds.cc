@@ -1,0 +1,118 @@
+#include "sim/run/runner/swarm/reserved_seeds.h"
+
+#include <algorithm>
+
+namespace dogfs::sim {
+namespace {
+
+bool strikes_metadata_with(const Scenario& run, FaultKind kind) {
+  return std::ranges::any_of(run.faults, [&](const Fault& fault) {
+    return fault.kind == kind && fault.victim.starts_with("meta");
+  });
+}
+
+bool aims_at_step(const Scenario& run, FaultStep step) {
+  return std::ranges::any_of(run.faults,
+                             [&](const Fault& fault) { return fault.after.contains(step); });
+}
+
+bool upgrades_objects(const Scenario& run) {
+  return run.objects.clients > 0 && run.cluster.version;
+}
+
+bool upgrades_under_mounts(const Scenario& run) {
+  return run.mounts.clients > 0 && run.cluster.older_build;
+}
+
+bool upgrades_groups(const Scenario& run) { return run.cluster.groups.upgrade_at.has_value(); }
+
+bool has_many_object_clients(const Scenario& run) {
+  return run.objects.clients >= 3 && !run.cluster.version;
+}
+
+bool loses_a_relay(const Scenario& run) {
+  return std::ranges::count(run.faults, "metadata:relay", &Fault::victim) > 0;
+}
+
+bool mounts_as_users(const Scenario& run) { return run.mounts.clients > 0 && run.cluster.users; }
+
+bool reads_an_old_format(const Scenario& run) {
+  return run.reading.clients > 0 && run.objects.clients == 0 && run.cluster.version;
+}
+
+bool limits_a_large_bucket(const Scenario& run) {
+  return run.cluster.groups.names > 0 && run.cluster.groups.quota;
+}
+
+bool mounts_hard(const Scenario& run) { return run.mounts.clients > 0 && run.mounts.hard; }
+
+bool moves_cold_files(const Scenario& run) { return run.cluster.cold_after > 0s; }
+
+bool damages_a_log(const Scenario& run) { return strikes_metadata_with(run, FaultKind::kBitRot); }
+
+bool lets_users_share_blocks(const Scenario& run) {
+  return run.cluster.users && run.cluster.known_content;
+}
+
+bool serves_objects(const Scenario& run) { return run.objects.clients > 0; }
+
+bool mounts_a_metadata_disk_late(const Scenario& run) {
+  return strikes_metadata_with(run, FaultKind::kMissingMount);
+}
+
+bool troubles_splits_and_moves(const Scenario& run) {
+  return aims_at_step(run, FaultStep::kSplit) && aims_at_step(run, FaultStep::kJoint) &&
+         aims_at_step(run, FaultStep::kFinal);
+}
+
+bool copies_in_steps(const Scenario& run) {
+  const Workload& load = run.workload.front();
+  return run.cluster.copy_step_blocks == 1 && load.mix.copy > 0 && load.mix.concatenate > 0 &&
+         load.depth == 0 && load.size_max > run.cluster.inline_bytes;
+}
+
+bool makes_backups(const Scenario& run) { return run.backup_every > 0s; }
+
+bool has_secure_groups(const Scenario& run) {
+  return run.cluster.security != Security::kOff && run.cluster.groups.count > 1;
+}
+
+bool pins_files_for_long(const Scenario& run) {
+  return run.reading.encrypted && run.until > run.faults_until + 10s;
+}
+
+bool contends_for_versions(const Scenario& run) {
+  const Workload& load = run.workload.front();
+  return load.mix.replace > 0 && load.depth == 0 && load.clients * load.at_once >= load.paths;
+}
+
+// Each remainder belongs to a kind of run that can have the situation.
+constexpr ReservedSeed kReservedSeeds[] = {
+    {42, upgrades_objects},
+    {43, upgrades_under_mounts},
+    {44, upgrades_groups},
+    {45, has_many_object_clients},
+    {46, loses_a_relay},
+    {47, mounts_as_users},
+    {48, reads_an_old_format},
+    {50, limits_a_large_bucket},
+    {51, mounts_hard},
+    {54, loses_a_relay},
+    {56, moves_cold_files},
+    {58, damages_a_log},
+    {61, lets_users_share_blocks},
+    {62, serves_objects},
+    {64, mounts_a_metadata_disk_late},
+    {66, troubles_splits_and_moves},
+    {68, copies_in_steps},
+    {69, makes_backups},
+    {70, has_secure_groups},
+    {74, pins_files_for_long},
+    {76, contends_for_versions},
+};
+
+}  // namespace
+
+std::span<const ReservedSeed> reserved_seeds() { return kReservedSeeds; }
+
+}  // namespace dogfs::sim
