@@ -8,6 +8,7 @@
 
 #include "core/base/mutation.h"
 #include "sim/world/world.h"
+#include "tools/dogfs/cli/allocator.h"
 #include "tools/sim/seed_runs.h"
 #include "tools/sim/worker_pool.h"
 
@@ -16,6 +17,9 @@ namespace {
 
 // Among a worker's last words, before the number of worlds so far and the nanoseconds of the last.
 constexpr std::string_view kCrashMark = "\ncrashed in world ";
+
+// Fewer runs of a worker do not repay the clearing of huge pages.
+constexpr uint64_t kRunsForHugePages = 4;
 
 // What the handler of a signal tells. A worker has one thread.
 const sim::World* volatile running_world = nullptr;
@@ -71,6 +75,7 @@ Result<void> run_guarded(const GuardedRuns& runs, const MakeRun& make, const Run
       {.workers = runs.workers, .first = 0, .last = runs.count - 1, .deadline = runs.deadline},
       [&](uint64_t number) {
         catch_crashes();
+        if (runs.count >= kRunsForHugePages * runs.workers) prefer_huge_pages();
         return format_run(make(number));
       },
       [&](uint64_t number, const Result<std::string>& text) {

@@ -10,6 +10,10 @@ namespace dogfs::tool {
 // of a file on its way come and go within that, and each would be mapped anew.
 void set_up_allocator();
 
+// For a process that computes for long: its heap gets transparent huge pages, where the kernel
+// offers them, and keeps freed memory. Further calls do nothing. Not thread-safe.
+void prefer_huge_pages();
+
 // Bytes that this thread has allocated and nobody has freed; what the allocator keeps for itself is
 // not among them.
 uint64_t allocated_bytes();
