@@ -132,6 +132,32 @@ class Campaigns(Case):
         self.dogfs("sim", "campaign", "merge", "c", "--shrink-time", 0, exit_code=1)
         self.dogfs("sim", "campaign", "--dir", "c")
 
+    def forge_campaign(self, elections):
+        lines = [{"type": "campaign", "scenario": "", "mutant": "",
+                  "seeds": f"1..{len(elections)}"}]
+        lines += [{"type": "run", "seed": seed, "ok": True, "trace_hash": "0", "events": 1,
+                   "simulated_ms": 1, "operations": 1, "violations": [], "time": 1, "build": "b",
+                   "figures": {"elections": count}} for seed, count in enumerate(elections, 1)]
+        ledger = self.place / "runs-1-of-1.jsonl"
+        ledger.write_text("".join(json.dumps(line) + "\n" for line in lines))
+        return ledger
+
+    def test_each_200_seeds_must_keep_the_floors(self):
+        self.forge_campaign([99] * 200 + [0] * 200 + [99] * 400)
+        verdict = self.dogfs("sim", "campaign", "merge", ".", exit_code=1)[-1]
+        self.assertRegex("\n".join(verdict["out_of_bounds"]),
+                         r": elections reached \d+ in 0 of the seeds 201\.\.400")
+
+    def test_floors_are_set_from_a_campaign_whatever_its_richest_seed(self):
+        ledger = self.forge_campaign([10 ** 6] + [50] * 199 + [0] * 200)
+        source = self.place / "load.cc"
+        text = '.floors = {{"elections", %s}, {"absent", 7}}, .ceilings = {{"elections", 1}}'
+        source.write_text(text % "1'000")
+        said = subprocess.check_output([sys.executable, SOURCE / "tools/campaign/set_floors.py",
+                                        ledger, "--sources", self.place], text=True)
+        self.assertEqual(source.read_text(), text % "375, 20")
+        self.assertIn("rare: absent came in 0 of 400 seeds", said)
+
     def test_a_view_does_not_replace_its_scenario(self):
         self.dogfs("sim", "view", self.scenario("9s"), "--seed", 1, "-o", self.scenario("9s"),
                    exit_code=2)

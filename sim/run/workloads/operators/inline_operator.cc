@@ -62,7 +62,8 @@ WorkloadKind inline_size_workload() {
           .is_in = [](const Scenario& scenario) { return scenario.inline_every > 0s; },
           .make = make_workload<InlineOperator>,
           .draw = draw_inline_changes,
-          .figures = {"inline_size_lowered", "inline_size_raised"}};
+          .figures = {"inline_size_lowered", "inline_size_raised"},
+          .floors = {{"inline_size_lowered", 30}, {"inline_size_raised", 30}}};
 }
 
 }  // namespace dogfs::sim
