@@ -26,9 +26,7 @@ bool VerdictCache::Entry::covers(const AccessQuestion& question,
       has_key == question.key.empty() || action != question.action)
     return false;
   // Mutant M5300: a verdict outlives the settings of its bucket.
-  if ((bucket.owner_before(asked_bucket) || asked_bucket.owner_before(bucket)) &&
-      !(bucket.expired() && MUTANT("M5300")))
-    return false;
+  if (bucket.lock() != asked_bucket && !(bucket.expired() && MUTANT("M5300"))) return false;
   // Mutant M5301: a verdict serves every key of its bucket.
   return !has_key ||
          (question.key.size() > key_prefix.size() && question.key.starts_with(key_prefix)) ||

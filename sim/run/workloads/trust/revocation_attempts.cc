@@ -152,11 +152,10 @@ class RevocableRights {
     CO_TRY_VOID(co_await root().set_attributes(std::move(attributes)));
     co_return Result<void>();
   }
-  Task<Result<void>> set_xattr(std::string at, std::string_view label,
+  Task<Result<void>> set_xattr(std::string at, std::string label,
                                std::optional<std::string> value) {
-    return change(
-        {.path = std::move(at),
-         .labels = {{metadata::LabelKind::kXattr, std::string(label), std::move(value)}}});
+    return change({.path = std::move(at),
+                   .labels = {{metadata::LabelKind::kXattr, std::move(label), std::move(value)}}});
   }
   Task<Result<void>> move(std::string home, std::string away, bool back) {
     if (back) std::swap(home, away);
@@ -194,16 +193,17 @@ class RevocableRights {
   Task<Result<void>> set_bucket_policy(bool granted) {
     std::optional<std::string> policy;
     if (granted) policy = policy_of(allow("bucket", principal()));
-    return set_xattr('/' + name_, metadata::kPolicyLabel, std::move(policy));
+    return set_xattr('/' + name_, std::string(metadata::kPolicyLabel), std::move(policy));
   }
   Task<Result<void>> set_address(bool granted) {
     if (granted) return set_bucket_policy(true);
     const std::string outside = condition("NotIpAddress", "aws:SourceIp", "192.0.2.0/24");
-    return set_xattr('/' + name_, metadata::kPolicyLabel,
+    return set_xattr('/' + name_, std::string(metadata::kPolicyLabel),
                      policy_of(statement("Deny", "policy", principal() + outside)));
   }
   Task<Result<void>> set_acl(bool granted) {
-    return set_xattr(file_in("acl"), metadata::kAclLabel, granted ? "root READ=+" : "root");
+    return set_xattr(file_in("acl"), std::string(metadata::kAclLabel),
+                     granted ? "root READ=+" : "root");
   }
   Task<Result<void>> set_tag(bool granted) {
     return change({.path = file_in("tag"),
