@@ -11,10 +11,11 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "core/env/network.h"
+#include "net/tls/tls_carrier.h"
 
 namespace dogfs::net {
 
-class TcpSocket final : public Socket {
+class TcpSocket final : public TlsCarrier {
  public:
   // Takes over a connected socket.
   TcpSocket(Operations& operations, asio::ip::tcp::socket socket);
@@ -31,13 +32,9 @@ class TcpSocket final : public Socket {
   // Waits for the first byte, and leaves it to be read. Completes without an error; with no byte
   // when the connection has ended.
   void peek(char& into, OperationRef op);
-  // Reads the bytes that have arrived, into a buffer that is not empty. 0 without an error: there
-  // are none yet. No read may be under way.
-  size_t read_at_once(asio::mutable_buffer into, error_code& error);
-  // False if read_at_once() is known to find nothing.
-  bool may_have_bytes() const;
-  // Completes when may_have_bytes() holds. It counts as a read.
-  void wait_for_bytes(OperationRef op);
+  size_t read_at_once(asio::mutable_buffer into, error_code& error) override;
+  bool may_have_bytes() const override;
+  void wait_for_bytes(OperationRef op) override;
 
   struct FileBytes {
     int descriptor;
