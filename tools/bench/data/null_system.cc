@@ -220,14 +220,9 @@ NullSystem::~NullSystem() {
 Result<std::vector<int>> NullSystem::connect_all(uint32_t count, char request) const {
   std::vector<int> sockets;
   for (uint32_t i = 0; i < count; ++i) {
-    const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockets.push_back(socket);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(ports_[i]);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    if (::connect(socket, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
-        !write_all(socket, &request, 1)) {
+    const int socket = connect_on_loopback(ports_[i]);
+    if (socket >= 0) sockets.push_back(socket);
+    if (socket < 0 || !write_all(socket, &request, 1)) {
       for (const int fd : sockets) ::close(fd);
       return fail(Code::kIo, "baseline: {}", std::strerror(errno));
     }

@@ -90,13 +90,9 @@ class NullMember {
     return false;
   }
   static int connect(uint16_t port) {
-    const int socket = without_delay(::socket(AF_INET, SOCK_STREAM, 0));
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    address.sin_port = htons(port);
-    require(::connect(socket, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
-    return socket;
+    const int socket = connect_on_loopback(port);
+    require(socket >= 0);
+    return without_delay(socket);
   }
   static int without_delay(int socket) {
     const int yes = 1;

@@ -50,15 +50,9 @@ int descriptor_in(const BioChain& chain) {
 Result<std::array<BioChain, 2>> connect_plain_ends() {
   uint16_t port = 0;
   const BioChain listener = own_descriptor(listen_on_loopback(port));
-  BioChain client = own_descriptor(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const sockaddr_in address{
-      .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-  const bool connected =
-      listener && client &&
-      ::connect(descriptor_in(client), reinterpret_cast<const sockaddr*>(&address),
-                sizeof address) == 0;
+  BioChain client = own_descriptor(listener ? connect_on_loopback(port) : -1);
   BioChain server = own_descriptor(
-      connected ? ::accept4(descriptor_in(listener), nullptr, nullptr, SOCK_CLOEXEC) : -1);
+      client ? ::accept4(descriptor_in(listener), nullptr, nullptr, SOCK_CLOEXEC) : -1);
   if (!server)
     return fail(Code::kIo, "the baseline cannot connect over loopback: {}", std::strerror(errno));
   const int on = 1;
