@@ -292,14 +292,11 @@ std::vector<Mutant> rewriter_mutants() {
       {"M4103", "a recoded block survives fewer losses", {Oracle::kDurability}, "blocks_recoded"},
       {"M4104", "a move changes the version of a file", {Oracle::kLinearizability}, "pack_moves"},
       {"M4105", "the blocks of a slow log are never joined", {Oracle::kRedundancy}, kJudged},
-      {"M5700",
-       "a small file in blocks joins no inline file",
-       {Oracle::kLinearizability},
-       "joins_with_recall"},
+      {"M5700", "a small file in blocks joins no inline file", {Oracle::kLinearizability}, kJudged},
       {"M5701",
        "small files are joined before their bytes are read",
        {Oracle::kWrongBytes},
-       "joins_with_recall"},
+       kJudged},
   };
 }
 

@@ -10,6 +10,7 @@
 #include "core/env/nursery.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/procedures/conversions.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/transport/appender.h"
@@ -81,6 +82,8 @@ class SnapshotLoad final : public WorkloadRun {
   Step round(Desk desk) {
     for (int i = 0; i < 4 && !stopping_; ++i) (void)co_await change(desk);
     if (has_hard_links() && random_.chance(1, 3)) CO_TRY_VOID(co_await cut_linked_file(desk));
+    if (run_.scenario.convert_every > 0s && random_.chance(1, 2))
+      CO_TRY_VOID(co_await weaken_file(desk));
     const uint64_t choice = random_.below(8);
     if (choice == 0) CO_TRY_VOID(co_await copy_while_freed(desk));
     if (choice == 1 || choice == 4) CO_TRY_VOID(co_await cut_moved_file(desk));
@@ -262,6 +265,21 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
+  // The file is stronger than its directory, so a conversion weakens the block of the snapshot.
+  Step weaken_file(Desk desk) {
+    const auto usual = *placement::Policy::parse(run_.scenario.cluster.policy);
+    const auto strong = *placement::Policy::parse(
+        fmt::format("rep-{}", std::min(usual.width(), usual.parity_shards() + 2)));
+    const std::string directory = new_name();
+    nodes::MemorySource bytes("strong");
+    CO_TRY_VOID(co_await desk.client.make_directory(directory, true, {}));
+    CO_TRY_VOID(co_await desk.client.put(directory + "/f", bytes,
+                                         {.policy = strong, .pack = false, .in_blocks = true}));
+    CO_TRY_VOID(co_await take(desk, top_));
+    CO_TRY_VOID(co_await procedures::convert_tree(desk.client, directory));
+    co_return Result<void>();
+  }
+
   // Only a hard link leads from the snapshot to the file.
   Step cut_linked_file(Desk desk) {
     const std::string path = new_name();
@@ -365,7 +383,8 @@ void redraw_with_tree_snapshots(uint64_t seed, Scenario& scenario) {
   const ClusterShape& shape = scenario.cluster;
   if (shape.older_build || shape.version || shape.groups.upgrade_at || shape.groups.names > 0)
     return;
-  const bool has_more_to_tear = shape.groups.count > 1 || scenario.mounts.clients > 0;
+  const bool has_more_to_tear =
+      shape.groups.count > 1 || scenario.mounts.clients > 0 || scenario.convert_every > 0s;
   if (random.chance(1, has_more_to_tear ? 4 : 12))
     scenario.tree_snapshot_every = 1ms * static_cast<int>(random.between(1500, 4000));
 }
