@@ -273,6 +273,9 @@ void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
       std::ranges::any_of(scenario.workload, is_large) || !random.chance(1, 5))
     return;
   scenario.convert_every = draw_duration(random, 1s, 4s);
+  if (!shape.version && !shape.groups.upgrade_at &&
+      Random(seed).fork("converted snapshots").chance(1, 5))
+    scenario.tree_snapshot_every = 4s;
   shape.append_idle = 2s;
   shape.deletion_grace = std::min(shape.deletion_grace, draw_duration(random, 1s, 4s));
   shape.compact_after = std::min(shape.compact_after, draw_duration(random, 500ms, 2s));

@@ -383,8 +383,7 @@ void redraw_with_tree_snapshots(uint64_t seed, Scenario& scenario) {
   const ClusterShape& shape = scenario.cluster;
   if (shape.older_build || shape.version || shape.groups.upgrade_at || shape.groups.names > 0)
     return;
-  const bool has_more_to_tear =
-      shape.groups.count > 1 || scenario.mounts.clients > 0 || scenario.convert_every > 0s;
+  const bool has_more_to_tear = shape.groups.count > 1 || scenario.mounts.clients > 0;
   if (random.chance(1, has_more_to_tear ? 4 : 12))
     scenario.tree_snapshot_every = 1ms * static_cast<int>(random.between(1500, 4000));
 }
