@@ -13,6 +13,9 @@
 namespace dogfs::net {
 namespace {
 
+// Unused at the start of a block: see "Offsets" in the README.
+constexpr size_t kBlockLeadBytes = 1536;
+
 // Before 3.0.14, SSL_free_buffers() also frees a buffer with part of a record (CVE-2024-4741).
 bool is_between_records(const SSL* session) {
   return SSL_has_pending(session) == 0 && std::string_view(SSL_rstate_string(session)) == "RH";
@@ -56,9 +59,11 @@ void TlsMemory::give_back(Bytes bytes, size_t size) {
 
 void Ciphertext::move_to(size_t capacity) {
   TlsMemory::Bytes moved = memory_.take(capacity);
-  std::copy_n(bytes().data(), bytes().size(), moved.get());
-  end_ -= std::exchange(begin_, 0);
-  thread_work.copied_bytes += end_;
+  const std::span<const char> kept = bytes();
+  begin_ = capacity == TlsMemory::kBlockBytes ? kBlockLeadBytes : 0;
+  end_ = begin_ + kept.size();
+  std::copy_n(kept.data(), kept.size(), moved.get() + begin_);
+  thread_work.copied_bytes += kept.size();
   memory_.give_back(std::exchange(bytes_, std::move(moved)), std::exchange(capacity_, capacity));
 }
 

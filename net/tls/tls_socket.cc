@@ -16,7 +16,8 @@
 namespace dogfs::net {
 namespace {
 
-constexpr size_t kRecordBytes = SSL3_RT_MAX_PLAIN_LENGTH;
+constexpr size_t kRecordBytes = TlsSocket::kRecordBytes;
+static_assert(kRecordBytes <= SSL3_RT_MAX_PLAIN_LENGTH);
 // The records of a burst share a system call. A burst holds a frame of 512 KiB with its header.
 constexpr size_t kBurstBytes = (512 << 10) + kRecordBytes;
 static_assert(kBurstBytes + kRecordBytes <= TlsMemory::kBlockBytes);
@@ -39,11 +40,9 @@ class RecordCutter {
 
   bool done() const { return piece_.size() == 0; }
 
-  // Short pieces share a record, since a record costs more than their copy. Before a piece of whole
-  // records that would save none.
+  // Short pieces share a record, since a record costs more than their copy.
   asio::const_buffer next() {
-    if (piece_.size() >= kRecordBytes || later_.empty() || later_[0].size() % kRecordBytes == 0)
-      return take(kRecordBytes);
+    if (piece_.size() >= kRecordBytes || later_.empty()) return take(kRecordBytes);
     size_t size = 0;
     while (size < kRecordBytes && !done())
       size += asio::buffer_copy(asio::buffer(joined_) + size, take(kRecordBytes - size));

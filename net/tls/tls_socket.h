@@ -17,6 +17,10 @@ namespace dogfs::net {
 
 class TlsSocket final : public Socket {
  public:
+  // Of the contents of a record. It is no multiple of a page: see "Offsets" in the README. With the
+  // byte of its type it fills the steps of OpenSSL's AES-GCM, which have 96 bytes.
+  static constexpr size_t kRecordBytes = 170 * 96 - 1;
+
   // Takes over `session`, which is set to accept or to connect. `failed` hears why TLS ended it.
   // The socket of `stream` is a TlsCarrier.
   TlsSocket(Operations& operations, Stream stream, ssl_st* session,

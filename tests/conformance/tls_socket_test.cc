@@ -215,12 +215,23 @@ TEST_CASE_FIXTURE(TlsPipes, "a MiB crosses TLS within its ceilings, and allocate
   Link& link = connect_and_warm_up(frame);
   pass(link, frame);
   pass(link, frame);
-  CHECK_LE(thread_work.copied_bytes, 2 * limits::kMiB);
+  // One copy on each side, and the record that each header shares with its body.
+  CHECK_LE(thread_work.copied_bytes, 2 * (limits::kMiB + 16 * limits::kKiB));
   CHECK_EQ(link.forth.writes, 2);
   CHECK_LE(link.forth.reads, 8);
   // OpenSSL makes four tiny allocations for each of the 66 records.
   CHECK_LE(tls_heap.allocations, 4 * 66);
   CHECK_LT(tls_heap.allocated_bytes, 16 * limits::kKiB);
+}
+
+// See "Offsets" in net/tls/README.md.
+TEST_CASE_FIXTURE(TlsPipes, "successive TLS records begin at different offsets of a page") {
+  constexpr size_t kTypeAndTagBytes = 17;
+  Link& link = connect();
+  send(link, tls_noise(100'000));
+  const auto byte = [&](size_t at) -> size_t { return static_cast<uint8_t>(link.forth.bytes[at]); };
+  const size_t step = (byte(3) * 256 + byte(4) - kTypeAndTagBytes) % 4096;
+  CHECK_GE(std::min(step, 4096 - step), 32);
 }
 
 TEST_CASE_FIXTURE(TlsPipes, "a short message leaves TLS at once, from OpenSSL's own buffer") {

@@ -24,6 +24,7 @@
 #include "core/base/limits.h"
 #include "core/crypto/signing.h"
 #include "core/trust/certificate.h"
+#include "net/tls/tls_socket.h"
 #include "tools/bench/data/loopback.h"
 
 namespace dogfs::tool {
@@ -69,6 +70,7 @@ bool start_plain_tls(BioChain& end, bool is_client) {
   const std::string der = trust::certify_self(seed);
   if (!context || SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION) != 1 ||
       SSL_CTX_set_ciphersuites(context.get(), "TLS_AES_128_GCM_SHA256") != 1 ||
+      SSL_CTX_set_max_send_fragment(context.get(), net::TlsSocket::kRecordBytes) != 1 ||
       SSL_CTX_set_num_tickets(context.get(), 0) != 1 ||
       SSL_CTX_use_certificate_ASN1(context.get(), static_cast<int>(der.size()),
                                    crypto::bytes_of(der)) != 1 ||
