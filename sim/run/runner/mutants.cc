@@ -570,14 +570,6 @@ std::vector<Mutant> rights_mutants() {
       {"M232", "stat and list need no right"},
       {"M233", "the location of a file needs no right"},
       {"M234", "the roles of an operation are not asked"},
-      {"M5300", "a cached verdict outlives the settings of its bucket"},
-      {"M5301", "a cached verdict serves every key of its bucket"},
-      {"M5302", "a cached verdict outlives a condition on the time"},
-      {"M5303", "a cached verdict outlives the object's ACL"},
-      {"M5304", "a cached verdict outlives the object's tag"},
-      {"M5305", "cached verdicts outlive the change of a policy"},
-      {"M5306", "cached verdicts outlive the change of a group"},
-      {"M5307", "a directory stays open after its mode was changed"},
   };
   std::vector<Mutant> all;
   for (const auto& [id, what] : kBugs)

@@ -1,7 +1,9 @@
 #include "sim/run/workloads/trust/trust_load.h"
 
 #include <iterator>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "sim/check/s3/object_paths.h"
 #include "sim/run/cluster/users.h"
@@ -17,6 +19,23 @@ namespace {
 constexpr int kIntruders = 2;
 // A further intruder, the last, revokes rights.
 constexpr Duration kRevokeEvery = 1s;
+
+std::vector<Mutant> revocation_mutants() {
+  constexpr std::pair<std::string_view, std::string_view> kBugs[] = {
+      {"M5300", "a cached verdict outlives the settings of its bucket"},
+      {"M5301", "a cached verdict serves every key of its bucket"},
+      {"M5302", "a cached verdict outlives a condition on the time"},
+      {"M5303", "a cached verdict outlives the object's ACL"},
+      {"M5304", "a cached verdict outlives the object's tag"},
+      {"M5305", "cached verdicts outlive the change of a policy"},
+      {"M5306", "cached verdicts outlive the change of a group"},
+      {"M5307", "a directory stays open after its mode was changed"},
+  };
+  std::vector<Mutant> all;
+  for (const auto& [id, what] : kBugs)
+    all.push_back({id, what, {Oracle::kRights}, "admitted.revocable_right"});
+  return all;
+}
 
 }  // namespace
 
@@ -189,7 +208,8 @@ WorkloadKind trust_workload() {
   return {.name = "the users and intruders",
           .is_in = in_every_run,
           .make = make_workload<TrustLoad>,
-          .floors = {std::begin(kTrustFloors), std::end(kTrustFloors)}};
+          .floors = {std::begin(kTrustFloors), std::end(kTrustFloors)},
+          .mutants = {revocation_mutants()}};
 }
 
 }  // namespace dogfs::sim
