@@ -84,21 +84,19 @@ class CostRun {
 
   // Last, since the first mount changes what the cluster keeps.
   Task<> measure_mount(Workbench bench) {
-    posix::Kernel kernel(bench.env, bench.client, {.path = kCostMountPath, .trash = false});
-    Workbench mounted{bench.env, bench.client, bench.scale, &kernel, &meter_.counts()};
     auto served = co_await fill_for_mount(bench);
     co_await bench.env.sleep(kUntilPacksRest);
-    if (served)
-      served = co_await kernel.serve([&] { return measure_all(mounted, mount_operations); });
-    posix::Kernel caching(bench.env, bench.client, {.path = kCostMountPath, .keep_for = 600s});
-    mounted.kernel = &caching;
-    if (served)
-      served =
-          co_await caching.serve([&] { return measure_all(mounted, cached_mount_operations); });
-    if (served) co_return;
-    for (const auto operations : {mount_operations(), cached_mount_operations()})
-      for (const EverydayOperation& operation : operations)
+    for (const bool caches : {true, false}) {
+      const auto operations = caches ? cached_mount_operations : mount_operations;
+      posix::Kernel kernel(
+          bench.env, bench.client,
+          {.path = kCostMountPath, .trash = false, .keep_for = caches ? 600s : 0s});
+      const Workbench mounted{bench.env, bench.client, bench.scale, &kernel, &meter_.counts()};
+      if (served) served = co_await kernel.serve([&] { return measure_all(mounted, operations); });
+      if (served) continue;
+      for (const EverydayOperation& operation : operations())
         counted_.emplace(operation.name, fail(served.error()));
+    }
   }
 
   Task<> measure_all(Workbench bench, decltype(&mount_operations) operations) {

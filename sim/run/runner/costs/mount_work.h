@@ -10,7 +10,7 @@ namespace dogfs::sim {
 
 // As everyday_operations(). They need Workbench::kernel, on the bucket that fill_for_mount() makes.
 std::span<const EverydayOperation> mount_operations();
-// They follow those, on a mount with MountOptions::keep_for.
+// For a mount with MountOptions::keep_for. They run first, while no removed file lingers.
 std::span<const EverydayOperation> cached_mount_operations();
 
 inline constexpr const char* kCostMountPath = "/mounted/work";
