@@ -253,8 +253,8 @@ TEST_CASE_FIXTURE(TlsPipes, "an idle connection with TLS holds no buffer, and wo
   for (size_t i = 0; i < kLinks; ++i) pass(connect(), frame);
   const size_t before = tls_heap.held_bytes;
   for (size_t i = 0; i < kLinks; ++i) pass(connect(), frame);
-  // The keys and certificates of a session. A record buffer would add 16 KiB.
-  CHECK_LT((tls_heap.held_bytes - before) / (2 * kLinks), 26 * limits::kKiB);
+  // A session has 16 KiB with OpenSSL 3.0, and 24 with 3.5. A record buffer would add 16 KiB.
+  CHECK_LT((tls_heap.held_bytes - before) / (2 * kLinks), 30 * limits::kKiB);
   for (Link& link : links) pass(link, frame);
 }
 

@@ -54,6 +54,17 @@ class Tls(TlsCase):
         self.expect(self.secure.ask("PUT", self.bucket + "/a", content), 200)
         self.assertTrue(self.secure.ask("GET", self.bucket + "/a").body == content)
 
+    def test_serves_clients_that_want_short_records_or_other_ciphers(self) -> None:
+        content = random.Random(2).randbytes(5_000_001)
+        self.expect(self.secure.ask("PUT", self.bucket + "/a", content), 200)
+        request = self.secure.head_of("GET", self.bucket + "/a", {"connection": "close"})
+        for options in ["-maxfraglen 512", "-ciphersuites TLS_CHACHA20_POLY1305_SHA256",
+                        "-maxfraglen 512 -tls1_2 -cipher ECDHE-ECDSA-AES256-SHA384"]:
+            answer = subprocess.run(
+                ["openssl", "s_client", "-quiet", "-connect", self.secure.host, *options.split()],
+                input=request, capture_output=True, timeout=PATIENCE, check=False)
+            self.assertTrue(answer.stdout.endswith(content), (options, answer.stderr))
+
     def test_der_is_named_and_a_final_zero_byte_is_harmless(self) -> None:
         renewed = dataclasses.replace(self.secure, tls=self.renew())
         text = self.certificate.read_text()
