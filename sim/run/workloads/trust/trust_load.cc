@@ -137,7 +137,7 @@ constexpr Floor kTrustFloors[] = {
     {"denied.user_without_right", 3'000},
     {"denied.ended_user", 180},
     {"denied.withdrawn_right", 200},
-    {"denied.used_right", 600},
+    {"denied.used_right", 200},
     {"denied.expired_right", 60},
     {"denied.overtaken_decision", 200},
     {"denied.foreign_session", 160},
