@@ -72,7 +72,8 @@ class Socket {
   // on a kernel accepts `unsent_max` bytes that it cannot send yet (0: its default). So with 1
   // there is room only when all is sent.
   virtual size_t room(size_t unsent_max) = 0;
-  // Completes when there is room. No read or write may be under way. Cancelling it harms nothing.
+  // Completes when there is room. No write may be under way, and with TLS no read. Cancelling it
+  // harms nothing.
   virtual void wait_for_room(OperationRef op) = 0;
 };
 

@@ -14,9 +14,9 @@ constexpr size_t kCopiedBytesMax = 4 * limits::kKiB;    // a body below this is 
 constexpr size_t kBatchBytes = 64 * limits::kKiB;       // no more frames after this
 constexpr size_t kKeptTextBytesMax = 8 * limits::kKiB;  // between batches
 constexpr size_t kBodiesPerFrame = 2;
-// Of stored bytes: a piece that is still in the processor's cache when TLS encrypts it, and a piece
-// whose write waits until a full socket has room.
-constexpr size_t kFilePieceBytes = 128 * limits::kKiB;
+// Of stored bytes: a piece that TLS sends in one system call, and a piece for a socket that claims
+// room but takes nothing. The write of that piece waits, or tells the error.
+constexpr size_t kFilePieceBytes = 512 * limits::kKiB;
 constexpr size_t kWaitingPieceBytes = 4 * limits::kKiB;
 
 uint32_t ms_left(Instant deadline, Instant now) {
@@ -71,11 +71,15 @@ size_t Batch::stored_left() const { return std::min<size_t>(stored_.length, byte
 size_t Batch::write_at_once(Stream& stream) {
   if (!is_at_file()) return stream.write_at_once(unsent());
   piece_ = {};  // the next piece gets the same memory
+  const bool had_room = std::exchange(needs_room_, false);
   if (const auto file = stored_.file.lock()) {
     const size_t left = stored_left();
     const auto count =
         file->send_at_once(stream.socket(), unsent(), stored_.offset + stored_.length - left, left);
-    if (count == size_t{0}) load_piece(kWaitingPieceBytes);
+    if (count == size_t{0} && had_room)
+      load_piece(kWaitingPieceBytes);
+    else
+      needs_room_ = count.has_value();
     if (count) return *count;
   }
   load_piece(kFilePieceBytes);
@@ -124,7 +128,7 @@ void Batch::clear() {
   large_.clear();
   stored_ = {};
   piece_ = {};
-  padded_ = false;
+  padded_ = needs_room_ = false;
   frames_ = bytes_ = piece_end_ = sent_ = copied_bytes_ = 0;
 }
 

@@ -23,10 +23,12 @@ class Batch {
   bool full() const;
   void count_in(Stats& stats) const;
 
-  // Writes without waiting, and says how many bytes. After none, unsent() has bytes to wait with.
+  // Writes without waiting, and says how many bytes.
   size_t write_at_once(Stream& stream);
   // Stored bytes are left, and none of them is in unsent(): only write_at_once() gets further.
   bool is_at_file() const { return !stored_.empty() && sent_ >= piece_end_; }
+  // The file has sent all that the socket took.
+  bool needs_room() const { return needs_room_; }
   // Valid until the next call.
   std::span<const asio::const_buffer> unsent();
   void sent(size_t bytes) { sent_ += bytes; }
@@ -49,6 +51,7 @@ class Batch {
   Buffer piece_;          // of the stored bytes, where the file could not send them itself
   size_t piece_end_ = 0;  // counted as sent_ is
   bool padded_ = false;
+  bool needs_room_ = false;
   size_t frames_ = 0;
   size_t bytes_ = 0;
   size_t sent_ = 0;

@@ -52,6 +52,10 @@ void Connection::note_sent(Batch& batch, size_t bytes) {
 
 Task<std::optional<Ending>> Connection::send_rest(Batch& batch) {
   while (!batch.is_sent()) {
+    if (batch.needs_room()) {
+      const auto [error] = co_await stream_.async_wait_for_room(kErrorAsValue);
+      if (error) co_return Ending{Reason::kLost, error.message()};
+    }
     if (batch.is_at_file()) {
       note_sent(batch, batch.write_at_once(stream_));
       continue;

@@ -1,9 +1,10 @@
 #include "net/disk/open_file.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
-#include <vector>
+#include <span>
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -21,6 +22,7 @@ namespace {
 constexpr uint64_t kWriteBackBytes = 4 * limits::kMiB;
 
 constexpr uint64_t kBlock = OpenFile::kDeviceBlockBytes;
+constexpr size_t kCheckedPagesMax = limits::kShardReadBytesMax / kBlock + 1;
 
 uint64_t round_down(uint64_t value) { return value / kBlock * kBlock; }
 uint64_t round_up(uint64_t value) { return round_down(value + kBlock - 1); }
@@ -158,7 +160,10 @@ bool OpenFile::is_cached(uint64_t offset, size_t length) const {
   const auto page = static_cast<size_t>(getpagesize());
   const uint64_t begin = offset / page * page;
   const size_t size = offset + length - begin;
-  std::vector<unsigned char> pages((size + page - 1) / page);
+  std::array<unsigned char, kCheckedPagesMax> states{};
+  const size_t count = (size + page - 1) / page;
+  if (count > states.size()) return false;
+  const auto pages = std::span(states).first(count);
   void* const mapped =
       mmap(nullptr, size, PROT_NONE, MAP_SHARED, descriptor_, static_cast<off_t>(begin));
   if (mapped == MAP_FAILED) return false;

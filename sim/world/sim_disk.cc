@@ -1,11 +1,13 @@
 #include "sim/world/sim_disk.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "core/base/thread_work.h"
 #include "core/env/network.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/disk_model.h"
@@ -273,7 +275,9 @@ class SimFile final : public File {
   Content content_;
   std::string path_;
   OpenMode mode_;
-  size_t unsent_ = 0;  // bytes that can_send() found in memory, where they mostly stay
+  size_t unsent_ = 0;           // bytes that can_send() found in memory, where they mostly stay
+  std::optional<Buffer> rest_;  // of the last send, so that a narrow window costs no further reads
+  uint64_t rest_offset_ = 0;
   std::shared_ptr<bool> sync_failed_ = std::make_shared<bool>(false);
 };
 
@@ -324,16 +328,25 @@ bool SimFile::can_send(uint64_t /*offset*/, size_t length) {
 std::optional<size_t> SimFile::send_at_once(Socket& socket,
                                             std::span<const asio::const_buffer> head,
                                             uint64_t offset, size_t length) {
-  if (socket.proof() != nullptr || !may_be_in_memory() || queue_->model.random().chance(1, 8))
+  const std::optional<Buffer> rest = std::exchange(rest_, std::nullopt);
+  if (socket.proof() != nullptr || !may_be_in_memory()) return std::nullopt;
+  if (queue_->model.draw_eviction()) {
+    unsent_ = 0;
     return std::nullopt;
-  const size_t room = socket.room(0);
-  if (room == 0) return 0;
-  const auto bytes = read_memory(offset, std::min(length, room));
+  }
+  const bool goes_on = rest && rest_offset_ == offset && rest->size() == length;
+  // This buffer stands for the kernel's pages, which no program allocates.
+  const uint64_t allocations = thread_work.allocations;
+  const auto bytes = goes_on ? rest : read_memory(offset, length);
+  thread_work.allocations = allocations;
   if (!bytes || bytes->empty()) return std::nullopt;
-  std::vector<asio::const_buffer> all(head.begin(), head.end());
-  all.emplace_back(bytes->data(), bytes->size());
-  const size_t count = socket.write_at_once(all);
-  unsent_ -= std::min(unsent_, count - std::min(count, asio::buffer_size(head)));
+  std::array<asio::const_buffer, Stream::kGatherMax + 1> all;
+  *std::ranges::copy(head, all.begin()).out = asio::buffer(bytes->text());
+  const size_t count = socket.write_at_once(std::span(all).first(head.size() + 1));
+  const size_t sent = count - std::min(count, asio::buffer_size(head));
+  unsent_ -= std::min(unsent_, sent);
+  if (sent < bytes->size()) rest_ = bytes->suffix(sent);
+  rest_offset_ = offset + sent;
   return count;
 }
 
