@@ -88,7 +88,7 @@ bool Core::is_up_to_date(const LogPosition& candidate_last) const {
 // Both members miss their leader, but the first to time out lacks entries, as a deferred follower
 // does. The other voters need not wait for their own timeouts. They take turns, a tick apart.
 void Core::campaign_in_place_of(const Member& behind) {
-  if (role() != Role::kFollower || !leader()) return;
+  if (role() != Role::kFollower || !leader() || !configuration().is_voter(behind)) return;
   const auto turn = std::ranges::count_if(configuration().voters, [&](const Member& voter) {
     return voter < options_.self && voter != behind && voter != leader();
   });
