@@ -14,7 +14,7 @@ namespace {
 constexpr int kTicksLate = 3;  // from so many on, a pause
 constexpr Duration kFullDiskRetry = std::chrono::milliseconds(500);
 constexpr Duration kSyncRemembered = std::chrono::seconds(3);
-// After a slow round no follower is deferred for a multiple of its time, so that waiting for an
+// After a slow round no follower is deferred for a multiple of its excess, so that waiting for an
 // erratic member takes a small share of all time.
 constexpr int kSlowRoundsPerTick = 4;
 constexpr int kDeferralPauseFactor = 10;
@@ -263,8 +263,8 @@ void RaftHost::end_timed_round() {
   const Instant now = env_.now();
   const Duration took = now - timed_round_->began;
   quorum_wait_ = std::max(quorum_wait_, took);
-  if (took > options_.tick / kSlowRoundsPerTick) {
-    const Duration pause = std::min(kDeferralPauseFactor * took, kDeferralPauseMax);
+  if (const Duration excess = took - options_.tick / kSlowRoundsPerTick; excess > Duration()) {
+    const Duration pause = std::min(kDeferralPauseFactor * excess, kDeferralPauseMax);
     may_defer_from_ = std::max(may_defer_from_, now + pause);
   }
   timed_round_.reset();
