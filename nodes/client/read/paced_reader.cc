@@ -92,9 +92,7 @@ Task<Result<void>> PacedReader::write(Buffer bytes) {
   const size_t size = gathered_.size();
   const auto offered = co_await sink_.offer(gathered_);
   result_.bytes += size - gathered_.size();
-  // Mutant M5100: bytes that the sink has left are offered again in the next round.
-  const std::vector<Buffer> left = MUTANT("M5100") ? PieceQueue(gathered_).take(gathered_.size())
-                                                   : gathered_.take(gathered_.size());
+  const std::vector<Buffer> left = gathered_.take(gathered_.size());
   if (!offered || left.empty()) co_return offered;
   if (!last_chance_) last_chance_ = !(co_await pin_once()).has_value();
   interrupted_ = !last_chance_;

@@ -10,6 +10,7 @@
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/status.hpp>
 
+#include "core/base/mutation.h"
 #include "core/env/deadline.h"
 #include "core/http/date.h"
 #include "nodes/gateway/http/request_codec.h"
@@ -72,7 +73,9 @@ class UnsentBytes {
       Buffer& piece = body_.front();
       const size_t sent = std::min(left, piece.size());
       left -= sent;
-      piece = piece.suffix(sent);
+      // Mutant M5100: after a short write of several cells, a cell begins again.
+      const bool again = sent < of_body && sent < piece.size() && MUTANT("M5100");
+      piece = piece.slice(again ? 0 : sent, piece.size() - sent);
       if (piece.empty()) body_ = body_.subspan(1);
     }
     return of_body;
