@@ -57,7 +57,7 @@ class UnsentBytes {
   UnsentBytes(std::string_view head, std::span<Buffer> body) : head_(head), body_(body) {}
 
   // For one write; none of the buffers is empty. Valid until the next call.
-  std::span<const asio::const_buffer> next() {
+  std::span<asio::const_buffer> next() {
     size_t count = 0;
     if (!head_.empty()) next_[count++] = {head_.data(), head_.size()};
     for (auto piece = body_.begin(); piece != body_.end() && count < next_.size(); ++piece)
@@ -73,8 +73,8 @@ class UnsentBytes {
       Buffer& piece = body_.front();
       const size_t sent = std::min(left, piece.size());
       left -= sent;
-      // Mutant M5100: after a short write of several cells, a cell begins again.
-      const bool again = sent < of_body && sent < piece.size() && MUTANT("M5100");
+      // Mutant M5100: after a short write, a piece of the answer begins again.
+      const bool again = sent > 0 && sent < piece.size() && MUTANT("M5100");
       piece = piece.slice(again ? 0 : sent, piece.size() - sent);
       if (piece.empty()) body_ = body_.subspan(1);
     }
@@ -417,10 +417,16 @@ Task<Result<void>> HttpConnection::send(std::string head, std::vector<Buffer> bo
     unflushed_ += bytes;
     server_.totals_.sent_bytes += unsent.drop(bytes);
   };
+  auto buffers = unsent.next();
+  // As with TLS. A simulated socket takes all bytes for which it has announced room.
+  if (asio::buffer_size(buffers) > head.size() && env_.buggify("a write of an answer is short"))
+    buffers.back() = asio::buffer(buffers.back(), (buffers.back().size() + 1) / 2);
   // Only the last piece of an answer: between the others, further connections get their turn.
-  if (asio::buffer_size(unsent.next()) - head.size() >= answer_left_)
-    note_sent(stream_.write_at_once(unsent.next()));
-  for (auto buffers = unsent.next(); !buffers.empty(); buffers = unsent.next()) {
+  if (asio::buffer_size(buffers) - head.size() >= answer_left_) {
+    note_sent(stream_.write_at_once(buffers));
+    buffers = unsent.next();
+  }
+  for (; !buffers.empty(); buffers = unsent.next()) {
     const ClientWait limit(*this, kAnswerPause);
     const auto [error, bytes] = co_await stream_.async_write_some(buffers, kErrorAsValue);
     broken_ = broken_ || error.failed();

@@ -276,7 +276,7 @@ std::vector<Mutant> gateway_mutants() {
       {"M268", "a put keeps the key of a bucket whose encryption has changed"},
       {"M269", "a part is stored without the key of its upload"},
       {"M342", "a later round of a download begins at the first byte again"},
-      {"M5100", "after a short write of several cells, a cell begins again"},
+      {"M5100", "after a short write, a piece of an answer begins again"},
   };
   std::vector<Mutant> all;
   for (const auto& [id, what] : kBugs) all.push_back({id, what, {Oracle::kS3Model}, "objects"});
