@@ -74,7 +74,8 @@ TEST_CASE("5,000 seeds are excused one poor stretch, and not two") {
 // The workload's figures are those of a real run without it; all other floors are kept.
 TEST_CASE("a workload that is switched off breaks its floors within 200 seeds") {
   const auto scenario = parse_scenario(
-      R"({"name": "bare", "until": "3s", "workload": [{"clients": 1, "mix": {"stat": 1}}]})",
+      R"({"name": "bare", "cluster": {"metadata": 1, "chunk": 3, "policy": "rep-3"}, "faults": [],
+          "until": "3s", "workload": [{"clients": 1, "until": "3s", "mix": {"stat": 1}}]})",
       "bare.json");
   REQUIRE(scenario.has_value());
   Tally bare = run_scenario(*scenario, 1, {}).tally;

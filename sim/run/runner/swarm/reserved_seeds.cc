@@ -50,8 +50,10 @@ bool moves_cold_files(const Scenario& run) { return run.cluster.cold_after > 0s;
 
 bool damages_a_log(const Scenario& run) { return strikes_metadata_with(run, FaultKind::kBitRot); }
 
-bool lets_users_share_blocks(const Scenario& run) {
-  return run.cluster.users && run.cluster.known_content;
+bool spoils_digests(const Scenario& run) {
+  const Workload& load = run.workload.front();
+  return run.cluster.buggify && run.cluster.known_content && load.depth == 0 &&
+         load.size_max > run.cluster.inline_bytes;
 }
 
 bool serves_objects(const Scenario& run) { return run.objects.clients > 0; }
@@ -100,7 +102,7 @@ constexpr ReservedSeed kReservedSeeds[] = {
     {54, loses_a_relay},
     {56, moves_cold_files},
     {58, damages_a_log},
-    {61, lets_users_share_blocks},
+    {61, spoils_digests},
     {62, serves_objects},
     {64, mounts_a_metadata_disk_late},
     {66, troubles_splits_and_moves},

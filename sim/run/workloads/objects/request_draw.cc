@@ -33,6 +33,8 @@ class RequestSource::Draw {
   Kind kind() {
     const RequestSource& s = source_;
     const bool files = s.files_ && !s.options_.old_cluster;
+    // Few buckets allow a restore over REST.
+    const uint32_t restores = s.shared_ || s.owner_ == model::Who::kRoot ? 12 : 48;
     const std::pair<Kind, uint32_t> weights[] = {
         {&Draw::put, 16},
         {&Draw::get, 10},
@@ -48,7 +50,8 @@ class RequestSource::Draw {
         {&Draw::upload, s.uploads_ ? 18 : 0},
         {&Draw::file_command, files ? 24 : 0},
         {&Draw::tree_command, files && !s.quota_ ? 3 : 0},
-        {&Draw::trash, s.options_.trash && !s.options_.old_cluster ? (s.versions_ ? 2 : 12) : 0},
+        {&Draw::trash,
+         s.options_.trash && !s.options_.old_cluster ? (s.versions_ ? 2 : restores) : 0},
         {&Draw::unsupported, 1}};
     uint64_t total = 0;
     for (const auto& [kind, weight] : weights) total += weight;
@@ -426,7 +429,7 @@ class RequestSource::Draw {
     // REST takes several steps where it makes directories, drops an ACL, or makes the bucket again
     // for the root key. The model knows only requests that happen at one moment.
     if (key.contains('/') || source_.shared_ || source_.owner_ == model::Who::kRoot) return;
-    if (!is_plain_key(entry.key) || one_in(4)) return;
+    if (!is_plain_key(entry.key) || one_in(8)) return;
     request_.via = Interface::kRest;
     request_.who = source_.owner_;
   }
