@@ -39,12 +39,14 @@ def count_min(counts: list[int]) -> int:
     """Half of the count that a fifth of the seeds reach, rounded down to its first digit.
 
     For a rarer figure: half of the count that nine in ten of the seeds with that figure reach.
+    The final checker gives some figures to every run, so only higher counts are considered.
     """
-    present = sorted(filter(None, counts), reverse=True)
+    given = min(counts)
+    present = sorted((count for count in counts if count > given), reverse=True)
     if len(present) < RARE_SHARE * len(counts):
         return 1
     digits = str(max(1, present[min(len(counts) // 5, len(present) * 9 // 10)] // 2))
-    return int(digits[0].ljust(len(digits), "0"))
+    return max(given + 1, int(digits[0].ljust(len(digits), "0")))
 
 
 def cautious_share(met: int, seeds: int) -> float:
