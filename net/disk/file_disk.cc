@@ -1,5 +1,7 @@
 #include "net/disk/file_disk.h"
 
+#include <chrono>
+
 #include "core/base/limits.h"
 #include "net/tcp/tcp_socket.h"
 
@@ -9,6 +11,8 @@ namespace {
 // What is at hand in the kernel's memory is read by the loop itself, so much at a time: on one core
 // it is still warm when it is checked and sent, and two changes of threads are saved.
 constexpr size_t kReadAtOnceMax = limits::kMiB;
+// Most replies are sent in the turn in which their pages were found, and need no second look.
+constexpr auto kPagesBelievedFor = std::chrono::microseconds(200);
 
 class PoolFile final : public File {
  public:
@@ -31,17 +35,17 @@ class PoolFile final : public File {
   std::optional<Buffer> read_at_once(uint64_t offset, size_t length) override {
     return length <= kReadAtOnceMax ? file_->read_cached(offset, length) : std::nullopt;
   }
-  // The last byte is read, since a sender falls back on read_at_once(), which some file systems
+  // A byte is read once, since a sender falls back on read_at_once(), which some file systems
   // always refuse.
   bool can_send(uint64_t offset, size_t length) override {
-    if (length < limits::kStoredReadBytesMin || !file_->is_cached(offset, length)) return false;
-    const auto last = file_->read_cached(offset + length - 1, 1);
-    return last && !last->empty();
+    if (length < limits::kStoredReadBytesMin || !is_cached(offset, length)) return false;
+    reads_at_once_ = reads_at_once_ || file_->read_cached(offset, 1).has_value();
+    return reads_at_once_;
   }
   std::optional<size_t> send_at_once(Socket& socket, std::span<const asio::const_buffer> head,
                                      uint64_t offset, size_t length) override {
     auto* const plain = dynamic_cast<TcpSocket*>(&socket);
-    if (plain == nullptr || !file_->is_cached(offset, length)) return std::nullopt;
+    if (plain == nullptr || !is_cached(offset, length)) return std::nullopt;
     return plain->send_file(head, {file_->descriptor(), offset, length});
   }
   Task<Result<void>> write(uint64_t offset, Buffer bytes) override {
@@ -74,9 +78,24 @@ class PoolFile final : public File {
   }
 
  private:
+  struct FoundPages {
+    uint64_t begin = 0;
+    uint64_t end = 0;
+    std::chrono::steady_clock::time_point until;
+  };
+  bool is_cached(uint64_t offset, size_t length) {
+    const auto now = std::chrono::steady_clock::now();
+    if (now < found_.until && offset >= found_.begin && offset + length <= found_.end) return true;
+    if (!file_->is_cached(offset, length)) return false;
+    found_ = {offset, offset + length, now + kPagesBelievedFor};
+    return true;
+  }
+
   std::shared_ptr<OpenFile> file_;
   DiskCalls& calls_;
   uint64_t& syncs_;
+  FoundPages found_;
+  bool reads_at_once_ = false;
 };
 
 }  // namespace

@@ -99,11 +99,30 @@ Task<> send_file_to_nobody(Node& node) {
     if (!scene.file->send_at_once(stream.socket(), {}, kStoredOffset, kStoredLength)) ++refused;
 }
 
+// A hole has no pages until somebody reads it.
+Task<> send_missing_pages(Node& node) {
+  StoredScene scene{node.env()};
+  co_await store_noise(scene, node);
+  constexpr uint64_t kLength = 4'000'000;
+  (co_await scene.file->truncate(kLength)).value();
+  const auto listener = scene.env.network().listen({node.host(), 0}).value();
+  Stream stream = (co_await scene.env.network().connect(listener->address())).value();
+  CHECK(scene.file->send_at_once(stream.socket(), {}, kStoredOffset, 100) == size_t{100});
+  CHECK_FALSE(scene.file->can_send(0, kLength));
+  CHECK_FALSE(scene.file->send_at_once(stream.socket(), {}, 0, kLength).has_value());
+}
+
 }  // namespace
 
 IN_BOTH_WORLDS("stored bytes of a damaged, truncated or closed file fail only their call") {
   Node& node = world.add_node();
   world.run(node, serve_stored_bytes(node));
+}
+
+TEST_CASE("a file sends only pages that are in memory") {
+  const auto world = make_real_world();
+  Node& node = world->add_node();
+  world->run(node, send_missing_pages(node));
 }
 
 TEST_CASE("a file that is sent to a closed connection raises no SIGPIPE") {
