@@ -52,8 +52,14 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
   if (const auto* reply = answer_as<metadata::BlocksAllocated>(committed)) {
     uint64_t bytes = 0;
     for (const metadata::PlacedBlock& block : reply->blocks) bytes += block.length;
-    for (const metadata::PlacedBlock& block : reply->blocks)
-      take(block, {.bytes = bytes}, tables.map());
+    const auto* allocate = std::get_if<metadata::AllocateBlocks>(&operation);
+    for (const metadata::PlacedBlock& block : reply->blocks) {
+      Placing placing{.bytes = bytes};
+      // Only stand-in replicas avoid the servers that have failed their writer.
+      if (const auto row = tables.block(block.block); allocate && row && row->stands_in_for)
+        placing.avoid = allocate->failed;
+      take(block, std::move(placing), tables.map());
+    }
   }
   const auto* open = std::get_if<metadata::OpenAppend>(&operation);
   if (const auto* reply = answer_as<metadata::AppendOpened>(committed); reply && open)
