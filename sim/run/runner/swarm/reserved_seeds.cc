@@ -88,6 +88,14 @@ bool contends_for_versions(const Scenario& run) {
   return load.mix.replace > 0 && load.depth == 0 && load.clients * load.at_once >= load.paths;
 }
 
+bool troubles_elections_and_moves(const Scenario& run) {
+  return aims_at_step(run, FaultStep::kGroupElection) && aims_at_step(run, FaultStep::kFinal);
+}
+
+bool takes_snapshots_of_groups(const Scenario& run) {
+  return run.tree_snapshot_every > 0s && run.cluster.groups.count > 1;
+}
+
 // Each remainder belongs to a kind of run that can have the situation.
 constexpr ReservedSeed kReservedSeeds[] = {
     {42, upgrades_objects},
@@ -100,6 +108,7 @@ constexpr ReservedSeed kReservedSeeds[] = {
     {50, limits_a_large_bucket},
     {51, mounts_hard},
     {54, loses_a_relay},
+    {55, troubles_elections_and_moves},
     {56, moves_cold_files},
     {58, damages_a_log},
     {61, spoils_digests},
@@ -111,6 +120,7 @@ constexpr ReservedSeed kReservedSeeds[] = {
     {70, has_secure_groups},
     {74, pins_files_for_long},
     {76, contends_for_versions},
+    {77, takes_snapshots_of_groups},
 };
 
 }  // namespace

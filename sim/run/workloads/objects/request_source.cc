@@ -13,7 +13,8 @@ RequestSource::RequestSource(Random random, const SourceOptions& options)
   using model::Verb;
   const bool any = !options.old_cluster;
   if (random.chance(1, 4)) owner_ = model::Who::kRoot;
-  versions_ = random.chance(any ? 4 : 5, 6);
+  const uint64_t versioned_of_6 = options.trash ? 3 : 4;  // versions keep files out of the trash
+  versions_ = random.chance(any ? versioned_of_6 : 5, 6);
   locks_ = versions_ && random.chance(1, 4);
   suspends_ = versions_ && random.chance(1, 2);
   lifecycle_ = any && options.lifecycles && random.chance(1, 4);
