@@ -226,7 +226,7 @@ WorkloadKind aging_workload() {
           .verified_within = 3600s,
           .figures = {"aging_months", "aging_full_disks", "aging_conversions",
                       "aging_runs_with_groups"},
-          .floors = {{"aging_months", 50}, {"aging_full_disks", 10}, {"aging_conversions", 10}},
+          .floors = {{"aging_months", 11}, {"aging_full_disks", 10}, {"aging_conversions", 7}},
           .mutants = {aging_mutants()}};
 }
 

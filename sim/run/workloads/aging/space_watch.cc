@@ -36,7 +36,7 @@ WorkloadKind space_watch_workload() {
   return {.name = "the sums of space",
           .is_in = in_every_run,
           .make = make_workload<SpaceWatch>,
-          .floors = {{"ledgers_with_versions", 15}},
+          .floors = {{"ledgers_with_versions", 379}},
           .mutants = {mutants}};
 }
 

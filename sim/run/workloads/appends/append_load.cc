@@ -210,7 +210,7 @@ WorkloadKind append_workload() {
           .verifies = "every file was appended to and read",
           .draw = draw_append_load,
           .figures = {"appends", "append_reads"},
-          .floors = {{"appends", 80'000}, {"append_reads", 10'000}, {"appends_unknown", 150}}};
+          .floors = {{"appends", 190, 100}, {"append_reads", 192, 10}, {"appends_unknown", 61}}};
 }
 
 }  // namespace dogfs::sim

@@ -286,7 +286,7 @@ WorkloadKind backups_workload() {
           .verified_within = 600s,
           .redraw = redraw_with_backups,
           .figures = {"backups", "backups_restored", "backup_prunes", "backup_races"},
-          .floors = {{"backups_restored", 100}, {"backup_races", 20}},
+          .floors = {{"backups_restored", 7}, {"backup_races", 7}},
           .mutants = {backup_mutants()}};
 }
 

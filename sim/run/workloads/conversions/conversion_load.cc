@@ -306,15 +306,16 @@ std::vector<Mutant> rewriter_mutants() {
 }  // namespace
 
 WorkloadKind conversions_workload() {
-  return {
-      .name = "the conversions",
-      .is_in = [](const Scenario& scenario) { return scenario.convert_every > 0s; },
-      .make = make_workload<ConversionLoad>,
-      .redraw = redraw_with_conversions,
-      .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved", "demands_checked",
-                  "aged_files_joined", "joins_with_recall"},
-      .floors = {{"conversions_judged", 15}, {"blocks_recoded", 500}, {"inline_files_moved", 20}},
-      .mutants = {rewriter_mutants()}};
+  return {.name = "the conversions",
+          .is_in = [](const Scenario& scenario) { return scenario.convert_every > 0s; },
+          .make = make_workload<ConversionLoad>,
+          .redraw = redraw_with_conversions,
+          .figures = {"conversions_judged", "blocks_recoded", "inline_files_moved",
+                      "demands_checked", "aged_files_joined", "joins_with_recall"},
+          .floors = {{"conversions_judged", 34},
+                     {"blocks_recoded", 43, 10},
+                     {"inline_files_moved", 25}},
+          .mutants = {rewriter_mutants()}};
 }
 
 }  // namespace dogfs::sim

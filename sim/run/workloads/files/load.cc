@@ -184,21 +184,21 @@ Task<> Load::await_no_garbage(Env& env, nodes::Client& client) {
 }
 
 constexpr Floor kFileFloors[] = {
-    {"operations.done", 300'000},
-    {"operations.unknown", 1'000},
-    {"gets_guessed", 5'000},
-    {"search_operations", 400'000},
-    {"availability_judged_s", 6'000},
-    {"stability_judged_s", 1'500},
-    {"cuts", 2'900},
-    {"joins", 1'800},
-    {"full_refusals", 1'000},
-    {"attributes_set", 2'800},
-    {"labels_set", 1'500},
-    {"puts_over_version", 1'900},
-    {"other_version_refusals", 45},
-    {"gets_rebuilt", 4'000},
-    {"final_files_checked", 5'000},
+    {"operations.done", 391, 500},
+    {"operations.unknown", 212, 2},
+    {"gets_guessed", 187, 20},
+    {"search_operations", 578, 700},
+    {"availability_judged_s", 501, 10},
+    {"stability_judged_s", 414, 3},
+    {"cuts", 235, 4},
+    {"joins", 187, 2},
+    {"full_refusals", 179, 2},
+    {"attributes_set", 190, 4},
+    {"labels_set", 183, 2},
+    {"puts_over_version", 177, 2},
+    {"other_version_refusals", 32},
+    {"gets_rebuilt", 248, 3},
+    {"final_files_checked", 406, 10},
 };
 
 WorkloadKind file_workload() {

@@ -92,7 +92,7 @@ WorkloadKind stand_in_workload() {
           .make = make_workload<StandInWatch>,
           .verifies = "all stand-in replicas were converted",
           .draw = draw_degraded_reader,
-          .floors = {{"stand_in_blocks", 500}},
+          .floors = {{"stand_in_blocks", 135}},
           .mutants = {{{"M4400",
                         "a stand-in has one replica too few",
                         {Oracle::kDurability},

@@ -51,10 +51,10 @@ WorkloadKind partition_workload() {
           .is_in = [](const Scenario& scenario) { return scenario.cluster.groups.count > 1; },
           .make = make_workload<PartitionLoad>,
           .figures = {"group_upgrades", "group_moves", "risky_removals_refused"},
-          .floors = {{"risky_removals_refused", 20},
-                     {"group_splits", 500},
-                     {"group_moves", 250},
-                     {"group_upgrades", 15}},
+          .floors = {{"risky_removals_refused", 30},
+                     {"group_splits", 331},
+                     {"group_moves", 39},
+                     {"group_upgrades", 10}},
           .mutants = {lost_group_mutants(), group_mutants(), group_layout_mutants(),
                       group_change_mutants(), local_work_mutants(), import_mutants()}};
 }

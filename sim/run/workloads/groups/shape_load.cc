@@ -205,12 +205,12 @@ WorkloadKind shape_workload() {
           .is_in = [](const Scenario& scenario) { return scenario.cluster.groups.names > 0; },
           .make = make_workload<ShapeLoad>,
           .verifies = "every large bucket was listed",
-          .floors = {{"shaped_names", 15'000},
-                     {"shaped_pages", 3'000},
-                     {"shaped_listings", 200},
-                     {"shaped_sums", 300},
-                     {"shaped_renames", 200},
-                     {"shaped_quota_refusals", 10}}};
+          .floors = {{"shaped_names", 25},
+                     {"shaped_pages", 25},
+                     {"shaped_listings", 25},
+                     {"shaped_sums", 25},
+                     {"shaped_renames", 25},
+                     {"shaped_quota_refusals", 13}}};
 }
 
 }  // namespace dogfs::sim

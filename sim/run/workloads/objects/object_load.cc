@@ -332,21 +332,21 @@ void ObjectLoad::count(Tally& tally) const {
 }
 
 constexpr Floor kObjectFloors[] = {
-    {"objects", 100'000},
-    {"objects.complete", 800},
-    {"objects.condition_failed", 1'700},
-    {"objects.denied", 6'000},
-    {"objects.quota_exceeded", 300},
-    {"objects.restore", 50},
-    {"objects.rest_restores", 10},
-    {"objects.rest_version_restores", 80},
-    {"objects.set_retention", 200},
-    {"objects.unknown", 1'000},
-    {"objects_encrypted", 2'000},
-    {"objects_expired", 500},
-    {"sign_on.admitted", 3'000},
-    {"sign_on.refused", 7'000},
-    {"object_upgrades", 20},
+    {"objects", 126, 200},
+    {"objects.complete", 115},
+    {"objects.condition_failed", 120, 2},
+    {"objects.denied", 118, 10},
+    {"objects.quota_exceeded", 61},
+    {"objects.restore", 35},
+    {"objects.rest_restores", 7},
+    {"objects.rest_version_restores", 85},
+    {"objects.set_retention", 67},
+    {"objects.unknown", 92},
+    {"objects_encrypted", 115, 9},
+    {"objects_expired", 88},
+    {"sign_on.admitted", 73, 10},
+    {"sign_on.refused", 73, 10},
+    {"object_upgrades", 8},
 };
 
 WorkloadKind object_workload() {

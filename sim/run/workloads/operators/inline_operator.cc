@@ -63,7 +63,7 @@ WorkloadKind inline_size_workload() {
           .make = make_workload<InlineOperator>,
           .draw = draw_inline_changes,
           .figures = {"inline_size_lowered", "inline_size_raised"},
-          .floors = {{"inline_size_lowered", 30}, {"inline_size_raised", 30}}};
+          .floors = {{"inline_size_lowered", 61}, {"inline_size_raised", 61}}};
 }
 
 }  // namespace dogfs::sim

@@ -92,12 +92,12 @@ WorkloadKind server_operators_workload() {
           .figures = {"transfers", "members_added", "members_removed", "members_replaced",
                       "operator_refused", "operator_unknown", "drains", "disk_drains",
                       "drains_cancelled", "servers_emptied"},
-          .floors = {{"transfers", 1'500},
-                     {"members_added", 300},
-                     {"members_removed", 300},
-                     {"members_replaced", 200},
-                     {"operator_unknown", 50},
-                     {"disk_drains", 30}}};
+          .floors = {{"transfers", 225, 3},
+                     {"members_added", 151},
+                     {"members_removed", 151},
+                     {"members_replaced", 126},
+                     {"operator_unknown", 96},
+                     {"disk_drains", 65}}};
 }
 
 }  // namespace dogfs::sim

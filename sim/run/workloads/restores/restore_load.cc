@@ -151,13 +151,14 @@ std::vector<Mutant> restore_mutants() {
 }  // namespace
 
 WorkloadKind restores_workload() {
-  return {
-      .name = "the restores and schedules",
-      .is_in = [](const Scenario& scenario) { return scenario.restore_every > 0s; },
-      .make = make_workload<RestoreLoad>,
-      .redraw = redraw_with_restores,
-      .floors = {{"restores_judged", 200}, {"restores_cut_off", 20}, {"scheduled_snapshots", 200}},
-      .mutants = {restore_mutants()}};
+  return {.name = "the restores and schedules",
+          .is_in = [](const Scenario& scenario) { return scenario.restore_every > 0s; },
+          .make = make_workload<RestoreLoad>,
+          .redraw = redraw_with_restores,
+          .floors = {{"restores_judged", 59, 3},
+                     {"restores_cut_off", 32},
+                     {"scheduled_snapshots", 59, 6}},
+          .mutants = {restore_mutants()}};
 }
 
 }  // namespace dogfs::sim

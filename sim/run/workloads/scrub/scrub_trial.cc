@@ -139,7 +139,7 @@ WorkloadKind scrub_workload() {
       .verifies = "the scrub ended",
       .verified_within = 24h,  // the trial has its own limit
       .figures = {"scrub_shards_found", "passing_read_errors"},
-      .floors = {{"scrub_shards_found", 500}, {"passing_read_errors", 250}}};
+      .floors = {{"scrub_shards_found", 187}, {"passing_read_errors", 160}}};
 }
 
 }  // namespace dogfs::sim

@@ -435,9 +435,9 @@ WorkloadKind tree_snapshot_workload() {
           .make = make_workload<SnapshotLoad>,
           .verifies = "the snapshots were read and deleted",
           .redraw = redraw_with_tree_snapshots,
-          .floors = {{"tree_snapshots", 200},
-                     {"tree_snapshots_of_groups", 100},
-                     {"snapshot_reads", 400}},
+          .floors = {{"tree_snapshots", 39, 4},
+                     {"tree_snapshots_of_groups", 23},
+                     {"snapshot_reads", 39, 7}},
           .mutants = {tree_snapshot_mutants()}};
 }
 

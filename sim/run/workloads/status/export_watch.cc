@@ -77,7 +77,7 @@ WorkloadKind exports_workload() {
               },
           .make = make_workload<ExportWatch>,
           .figures = {"exports_judged", "imports_judged", "imports_judged.unpartitioned"},
-          .floors = {{"imports_judged", 100}, {"imports_judged.unpartitioned", 80}}};
+          .floors = {{"imports_judged", 464}, {"imports_judged.unpartitioned", 126}}};
 }
 
 }  // namespace dogfs::sim

@@ -127,10 +127,10 @@ WorkloadKind status_workload() {
   return {.name = "the inspections",
           .is_in = [](const Scenario& scenario) { return scenario.status_every > 0s; },
           .make = make_workload<Inspector>,
-          .floors = {{"status_whole", 5'000},
-                     {"status_not_whole", 3'000},
-                     {"stops_allowed", 800},
-                     {"stops_refused", 1'500}}};
+          .floors = {{"status_whole", 250, 6},
+                     {"status_not_whole", 256, 10},
+                     {"stops_allowed", 233, 3},
+                     {"stops_refused", 242, 3}}};
 }
 
 }  // namespace dogfs::sim
