@@ -15,20 +15,47 @@ namespace {
 
 constexpr uint64_t kPartBytes = 2 * limits::kMiB;
 static_assert(kPartBytes <= limits::kShardReadBytesMax, "a replica is read in such parts");
+// A fast read is bound by the cost of its requests, and halves their number. On a slow link longer
+// parts would run into ClientOptions::read_limit, and for a slow sink they would only hold memory.
+constexpr uint64_t kFastPartBytes = 2 * kPartBytes;
+constexpr uint64_t kFastShardBytesMax = limits::kMiB;  // a server reads no more without a thread
 constexpr size_t kPartsAheadMax = 64;
 constexpr int kRelocationsMax = 2;
 constexpr int kNewCapabilitiesMax = 8;
 constexpr Duration kVerdictsTake = 500ms;
 constexpr Duration kDisownLimit = 5s;
 
+// A read is fast while its last 8 MiB reached the sink at 100 MiB/s.
+class ReadSpeed {
+ public:
+  explicit ReadSpeed(Instant now) : since_(now) {}
+  bool is_fast_after(uint64_t bytes, Instant now) {
+    const bool in_time = now - since_ <= 80ms;
+    bytes_ += bytes;
+    if (bytes_ < 8 * limits::kMiB && in_time) return fast_;
+    fast_ = in_time;
+    since_ = now;
+    bytes_ = 0;
+    return fast_;
+  }
+
+ private:
+  Instant since_;
+  uint64_t bytes_ = 0;
+  bool fast_ = false;
+};
+
 // The first part of the stored bytes from `offset` to `end`. It ends with the extent, with the
 // range if that is short, or else at a boundary of stripes.
-ec::ByteRange first_part(const KnownExtent& extent, uint64_t offset, uint64_t end) {
+ec::ByteRange first_part(const KnownExtent& extent, uint64_t offset, uint64_t end, bool fast) {
   const uint64_t rest = std::min(end, extent.file_offset + extent.length) - offset;
   if (rest <= kPartBytes) return {offset, rest};
   const uint64_t stripe =
       std::max<uint64_t>(1, uint64_t{extent.policy.data_shards()} * extent.cell_bytes);
-  const uint64_t part = std::max<uint64_t>(1, kPartBytes / stripe) * stripe;
+  const uint64_t most = fast ? std::clamp(extent.policy.data_shards() * kFastShardBytesMax,
+                                          kPartBytes, kFastPartBytes)
+                             : kPartBytes;
+  const uint64_t part = std::max<uint64_t>(1, most / stripe) * stripe;
   const uint64_t begin = extent.in_block(offset);
   return {offset, std::min(rest, part - begin % part)};
 }
@@ -103,7 +130,7 @@ std::optional<FileReader::Part> FileReader::next_part(Walk& walk) const {
   } else {
     part.extent = places_->known_extent(*walk.piece, part.stored.offset);
     if (!part.extent) return std::nullopt;
-    part.stored = first_part(*part.extent, part.stored.offset, part.stored.end());
+    part.stored = first_part(*part.extent, part.stored.offset, part.stored.end(), walk.fast);
   }
   walk.stored = range_behind(walk.stored, part.stored.length);
   return part;
@@ -163,6 +190,9 @@ Task<> FileReader::copy() {
 Task<> FileReader::copy_ahead(Nursery& children) {
   std::deque<std::shared_ptr<PartAhead>> ahead;  // asked for and not delivered
   uint64_t bytes_ahead = 0;
+  // A series has reserved its memory.
+  const bool may_widen = &series_ == &own_series_ && path_.options.read_ahead >= kFastPartBytes;
+  ReadSpeed speed(path_.env.now());
   for (Walk walk{rest_}; outcome_ && !(walk.ended() && ahead.empty());) {
     if (walk.ended() || ahead.size() == kPartsAheadMax ||
         (ahead.size() >= 2 && bytes_ahead >= path_.options.read_ahead)) {
@@ -170,6 +200,7 @@ Task<> FileReader::copy_ahead(Nursery& children) {
       if (first.extent) co_await ahead.front()->fetched.wait();
       bytes_ahead -= first.stored.length;
       outcome_ = co_await deliver(first);
+      walk.fast = may_widen && speed.is_fast_after(first.stored.length, path_.env.now());
       ahead.pop_front();
     } else if (auto part = next_part(walk)) {
       bytes_ahead += part->stored.length;

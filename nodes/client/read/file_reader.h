@@ -2,8 +2,8 @@
 // FileReader: one read of a range of plain bytes, of any file. It walks the file's pieces, fetches
 // their stored bytes in parts, checks and decrypts them, and gives them to the sink in order. A
 // single part is fetched at once. Several are fetched ahead of the sink: ClientOptions::read_ahead
-// bytes, or two parts. When a part has moved, the walk begins again at the first byte that the sink
-// lacks. Made for one read and then thrown away. One thread.
+// bytes, or two parts; more while the read is fast. When a part has moved, the walk begins again at
+// the first byte that the sink lacks. Made for one read and then thrown away. One thread.
 
 #include <memory>
 #include <optional>
@@ -41,6 +41,7 @@ class FileReader {
     ec::ByteRange plain;
     FilePlaces::Piece piece = {};
     ec::ByteRange stored = {};
+    bool fast = false;  // its parts may be twice as long
     bool ended() const { return plain.empty() && stored.empty(); }
   };
   // Stored bytes that are fetched as a unit: some stripes of a block, inline bytes, or zeros.

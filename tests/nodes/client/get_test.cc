@@ -259,6 +259,24 @@ TEST_CASE("a get asks for no more than it may keep for a sink that is slow") {
   CHECK_LE(while_stuck, idle + 2 * 4 * 4);
 }
 
+TEST_CASE("only a fast get asks for longer parts") {
+  for (const Duration latency : {Duration(100us), Duration(30ms)}) {
+    LocalCluster cluster({.block_bytes = 32 * kMiB, .cell_bytes = limits::kCellBytesDefault});
+    const auto bytes = pattern(24 * kMiB, 1);
+    store(cluster, "/f", bytes);
+    sim::NetworkOptions network;
+    network.latency_min = network.latency_max = latency;
+    cluster.world.fabric().set_options(network);
+    for (int i = 1; i <= 6; ++i) cluster.chunk(i).disk_model().set_cache_misses(0);
+    Outcome outcome;
+    REQUIRE(cluster.run([&](Env&, Client& client) { return get(client, "/f", outcome); }));
+    CHECK((outcome.bytes == bytes));
+    uint64_t reads = 0;
+    for (int i = 1; i <= 6; ++i) reads += cluster.chunk(i).disk_model().sends().begun;
+    CHECK_EQ(reads, 4 * (latency < 1ms ? 6 + 3 : 12));
+  }
+}
+
 // `path` becomes 512 times `bytes`, each in a block of its own or of a copy: more than one answer
 // of the leader names.
 Task<> make_long(Client& client, std::string path, std::string bytes, Outcome& outcome) {
