@@ -29,6 +29,7 @@ struct ClientOptions {
   size_t write_memory = 72 * limits::kMiB;
   Duration shard_lag = 3s;  // a server this far behind the others is given up for the block
   // A get: bytes asked for ahead of the sink; two pieces of 2 MiB, or of a stripe, in any case.
+  // With 4 MiB or more, a get that runs at 100 MiB/s has two pieces of up to 4 MiB.
   size_t read_ahead = 4 * limits::kMiB;
   // A shard that has not come after this, or as soon as reads usually do, is asked for elsewhere.
   Duration read_hedge = 1s;
