@@ -20,9 +20,10 @@ using Fate = Rehearsal::Fate;
 
 constexpr Duration kLookEvery = 250ms;
 constexpr Duration kSurveyEvery = 1s;
-constexpr Duration kAtRestAfter = 3s;    // without a move, and with nothing left to do
-constexpr Duration kGivenUpAfter = 90s;  // without a move
-constexpr Duration kFaultsWithin = 8s;   // of the first move
+constexpr Duration kAtRestAfter = 3s;        // without a move, and with nothing left to do
+constexpr Duration kGivenUpAfter = 90s;      // without a move
+constexpr Duration kSlowForGoodAfter = 30s;  // without a move
+constexpr Duration kFaultsWithin = 8s;       // of the first move
 constexpr uint32_t kWriters = 16;
 // What room_for() adds to each shard does not shrink with it.
 constexpr uint64_t kFileOverhead = 16 << 10;
@@ -209,6 +210,12 @@ class Play {
     co_return begun.has_value();
   }
 
+  bool has_slow_server() {
+    return std::ranges::any_of(stage_.state().cluster_map().nodes(), [](const auto& entry) {
+      return entry.second.slow != placement::Slowness::kNone;
+    });
+  }
+
   Task<> take_step(Desk desk) {
     began_ = moved_ = now();
     commands_seen_ = stage_.commands().size();
@@ -219,6 +226,12 @@ class Play {
     keep_looking();
     for (; now() - moved_ < kGivenUpAfter; co_await desk.env.sleep(2 * kLookEvery)) {
       if (now() < std::max(moved_, calm_from_) + kAtRestAfter) continue;
+      // Moves can make their target count as slow. They pause then, and go on when it has
+      // recovered.
+      if (count(Fate::kAdded) > 0 && has_slow_server() && now() - moved_ < kSlowForGoodAfter) {
+        calm_from_ = now();
+        continue;
+      }
       const auto view = co_await desk.admin.view();
       if (!view || !view->repair.surveyed || view->repair.under_way > 0) continue;
       const proto::RepairReport& report = view->repair;
