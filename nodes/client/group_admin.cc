@@ -159,8 +159,13 @@ Task<Result<GroupView>> GroupAdmin::view_of_next_leader() {
 }
 
 Task<Result<GroupMember>> GroupAdmin::server_at(Address address) {
-  auto answer = co_await rpc_.call<proto::MetadataStatusReply>(
-      address, rpc::Method::kMetadataStatus, proto::MetadataStatusRequest(), kStatusLimit);
+  const auto ask_status = [&] {
+    return rpc_.call<proto::MetadataStatusReply>(address, rpc::Method::kMetadataStatus,
+                                                 proto::MetadataStatusRequest(), kStatusLimit);
+  };
+  auto answer = co_await ask_status();
+  // The connection may date from before the server's machine was restarted.
+  if (!answer && answer.error().is(Code::kUnknown)) answer = co_await ask_status();
   if (!answer && answer.error().is(Code::kUnsupported))
     co_return fail(Code::kInvalid, "{} is not a metadata server; give the address of one",
                    address.to_string());
