@@ -71,11 +71,13 @@ Task<> ends_of_the_log_are_gone(Stage& stage) {
   sim::Host& host = stage.server(2);
   int made = 0;
   for (const bool first : {true, false}) {
-    while (segments_of(host).size() < 2)
-      co_await stage.must_work(fmt::format("/{}-{}", std::string(200, 'x'), ++made));
-    // What was just made holds nothing yet.
-    co_await stage.must_work(fmt::format("/last-{}", ++made));
-    co_await stage.settled({1, 2, 3});
+    do {
+      while (segments_of(host).size() < 2)
+        co_await stage.must_work(fmt::format("/{}-{}", std::string(200, 'x'), ++made));
+      // What was just made holds nothing yet.
+      co_await stage.must_work(fmt::format("/last-{}", ++made));
+      co_await stage.settled({1, 2, 3});
+    } while (segments_of(host).size() < 2);  // a snapshot may have freed the first meanwhile
     host.crash();
     const auto segments = segments_of(host);
     CHECK(host.disk_image().remove(first ? segments.front() : segments.back()).has_value());
