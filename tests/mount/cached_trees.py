@@ -1,5 +1,6 @@
 """The questions that a mount does not ask twice, with --cache and without."""
 
+import ctypes
 import errno
 import fcntl
 import os
@@ -69,7 +70,27 @@ class CachedTrees(MountCase):
             (self.a / str(number)).touch()
             use(self.b / str(number))
 
+    def test_without_the_option_a_miss_hides_no_new_directory_on_a_path(self):
+        for number, create in enumerate((os.mkdir, lambda path: path.touch(exist_ok=False))):
+            self.assertFalse((self.b / str(number)).exists())
+            (self.a / str(number)).mkdir()
+            create(self.b / str(number) / "new")
+
+    def test_an_old_kernel_is_not_asked_for_a_callers_system_call(self):
+        personality = ctypes.CDLL(None).personality
+        self.addCleanup(personality, personality(0x20000))  # UNAME26
+        mount = self.own_mount()
+        for _ in range(4):
+            self.assertFalse((mount.directory / "missing").exists())
+        self.assertNotIn("/syscall", shell(f"ls -l /proc/{mount.process()}/fd || true", self.a))
+
     def test_a_creation_after_a_miss_needs_no_second_query(self):
+        try:
+            with open("/proc/self/stack") as stack:
+                stack.read()
+        except OSError as error:
+            self.skipTest(f"cannot read kernel stacks here: {error.strerror}")
+
         def takes_one_query():
             path = self.a / str(time.monotonic_ns())
             before = self.first.metric("queries_total")

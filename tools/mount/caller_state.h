@@ -19,12 +19,14 @@ CallerState state_of_caller(uint32_t thread);
 
 class CallerCalls {
  public:
-  // As in KernelCaches. Linux shows the call only to a process that may trace the thread.
+  // As in KernelCaches. Linux shows a thread's kernel stack only to root.
   bool is_creating(uint32_t thread);
 
  private:
   uint32_t thread_ = 0;
-  Descriptor file_;  // shows the calls of that thread
+  // That thread's files in /proc.
+  Descriptor call_;
+  Descriptor stack_;
 };
 
 }  // namespace dogfs::tool

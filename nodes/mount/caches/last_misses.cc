@@ -17,7 +17,7 @@ void LastMisses::note(uint32_t thread, const InodePointer& directory, std::strin
   if (thread != 0) misses_[thread] = {directory, std::move(name), asked};
 }
 
-// The name may also be a directory on the path of the new file. So a miss serves once, and briefly.
+// A wrong miss costs a refused log entry. So a miss serves once, and briefly.
 bool LastMisses::precedes_creation(uint32_t thread, const Inode& directory,
                                    const std::string& name) {
   const auto found = misses_.find(thread);
