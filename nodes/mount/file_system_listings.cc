@@ -55,6 +55,12 @@ Task<Outcome<HandleNumber>> FileSystem::open_directory(NodeNumber node) {
     const Asked asked = parts_.inodes.now();
     CO_TRY_VOID(co_await calls_.inspect(directory, {.access = 4}));
     directory->last_open = asked;
+  } else if (parts_.options.keep_for > Duration() && !directory->removed &&
+             parts_.env.now() >= directory->fresh_until) {
+    // A kept name may lead to a directory that was replaced, and would be listed as empty. Only
+    // during the open does ESTALE make the kernel walk the path again.
+    const auto kept = names_.find_page(*directory, "");
+    if (!kept || kept->page.more) CO_TRY_VOID(co_await calls_.inspect(directory));
   }
   listings_.emplace(++parts_.handover.last_handle,
                     std::make_shared<Listing>(Listing{.directory = std::move(directory)}));

@@ -86,6 +86,8 @@ Task<Attempt<metadata::InodeChanged>> FileSystem::change_names(uint32_t user,
   if (done && done->obstacle != metadata::Obstacle::kNone) done = refuse(done->obstacle);
   if (!done && (done.error().is(Code::kUnknown) || parts_.options.keep_for > Duration()))
     for (const InodePointer& inode : named) parts_.inodes.outdate(*inode);
+  // The directory that is not empty is not among the named inodes.
+  if (!done && done.error() == ENOTEMPTY) parts_.inodes.drop_kept();
   co_return done;
 }
 

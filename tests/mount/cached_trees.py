@@ -61,6 +61,23 @@ class CachedTrees(MountCase):
         shell("echo made >x/y/g; echo more >>x/y/f", cached)
         self.assertEqual(shell("cat x/y/*", self.a).split(), ["new", "more", "made"])
 
+    def test_a_replaced_directory_is_not_listed_as_empty(self):
+        shell("mkdir 1 2; touch 1/old 2/new; ln -s 1 current", self.a)
+        cached = self.own_mount("--cache", "1h").directory
+        (cached / "current/old").read_text()
+        shell("ln -s 2 next; mv -T next current; rm -r 1", self.a)
+        time.sleep(1.1)  # the kernel's caches end
+        self.assertEqual(os.listdir(cached / "current"), ["new"])
+
+    def test_a_directory_shows_the_names_that_prevent_its_removal(self):
+        shell("mkdir d e other", self.a)
+        cached = self.own_mount("--cache", "1h").directory
+        for name, remove in (("d", os.rmdir), ("e", (cached / "other").rename)):
+            self.assertEqual(os.listdir(cached / name), [])
+            (self.a / name / "f").touch()
+            self.assert_errno(errno.ENOTEMPTY, remove, cached / name)
+            self.assertEqual(os.listdir(cached / name), ["f"])
+
     def test_without_the_option_a_miss_hides_no_new_file(self):
         def create(path):
             self.assert_errno(errno.EEXIST, os.open, path, os.O_CREAT | os.O_EXCL)
