@@ -24,8 +24,8 @@ struct StoredScene {
   rpc::Server server{env, {.cluster = ClusterId(1), .node = NodeId(1)}};
   rpc::Client client{env, {}};
   Address address{};
-  std::shared_ptr<File> file{};
-  Buffer bytes{};
+  std::shared_ptr<File> file;
+  Buffer bytes;
 };
 
 Task<> store_noise(StoredScene& scene, Node& node) {

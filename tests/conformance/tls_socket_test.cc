@@ -70,7 +70,7 @@ struct TlsPipe {
   }
 
   Operations& operations;
-  std::string bytes = {};
+  std::string bytes;
   size_t capacity = limits::kMiB;
   bool closed = false;
   size_t reads = 0;

@@ -40,10 +40,10 @@ struct PassesRow {
   }
 
   const char* system;
-  std::vector<double> open_us = {};
-  std::vector<double> tls_us = {};
-  std::vector<double> aes_us = {};
-  std::vector<double> passes = {};
+  std::vector<double> open_us;
+  std::vector<double> tls_us;
+  std::vector<double> aes_us;
+  std::vector<double> passes;
 };
 
 class TlsBench {
