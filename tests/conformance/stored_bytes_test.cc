@@ -83,14 +83,14 @@ Task<> harm_stored_file(Nursery& children, StoredScene& scene, Node& node) {
 }
 
 Task<> serve_stored_bytes(Node& node) {
-  StoredScene scene{node.env()};
+  StoredScene scene{.env = node.env()};
   co_await store_noise(scene, node);
   co_await nursery(scene.env,
                    [&](Nursery& children) { return harm_stored_file(children, scene, node); });
 }
 
 Task<> send_file_to_nobody(Node& node) {
-  StoredScene scene{node.env()};
+  StoredScene scene{.env = node.env()};
   co_await store_noise(scene, node);
   const auto listener = scene.env.network().listen({node.host(), 0}).value();
   Stream stream = (co_await scene.env.network().connect(listener->address())).value();
@@ -101,7 +101,7 @@ Task<> send_file_to_nobody(Node& node) {
 
 // A hole has no pages until somebody reads it.
 Task<> send_missing_pages(Node& node) {
-  StoredScene scene{node.env()};
+  StoredScene scene{.env = node.env()};
   co_await store_noise(scene, node);
   constexpr uint64_t kLength = 4'000'000;
   (co_await scene.file->truncate(kLength)).value();

@@ -163,7 +163,8 @@ std::string tls_noise(size_t size) {
 struct TlsPipes {
   static constexpr size_t kHeaderBytes = 60;
   struct Link {
-    explicit Link(Operations& operations) : forth{operations}, back{operations} {}
+    explicit Link(Operations& operations)
+        : forth{.operations = operations}, back{.operations = operations} {}
     TlsPipe forth;
     TlsPipe back;
     Stream sender;

@@ -70,9 +70,9 @@ class TlsBench {
   const std::filesystem::path file_;
   int& signal_;
   const Pattern pattern_;
-  PassesRow dogfs_{"dogfs"};
-  PassesRow sending_{"plain-sendfile"};
-  PassesRow copying_{"plain-write"};
+  PassesRow dogfs_{.system = "dogfs"};
+  PassesRow sending_{.system = "plain-sendfile"};
+  PassesRow copying_{.system = "plain-write"};
 };
 
 Task<Result<uint64_t>> TlsBench::put(nodes::Client& client) {

@@ -78,7 +78,7 @@ class RevocableRights {
     std::string name;
     std::string folder;
     Switch set;
-    std::optional<std::string> moved_to;
+    std::optional<std::string> moved_to = std::nullopt;
   };
 
   Task<Result<void>> revoke(Way way) {
