@@ -13,7 +13,6 @@
 #include <map>
 #include <vector>
 
-#include "nodes/mount/caches/last_misses.h"
 #include "nodes/mount/caches/name_cache.h"
 #include "nodes/mount/locks/file_locks.h"
 #include "nodes/mount/locks/page_fence.h"
@@ -147,7 +146,7 @@ class FileSystem {
 
   std::optional<NameCache::Answer> kept_name(const Caller& caller, const Inode& directory,
                                              const std::string& name) const;
-  Task<Attempt<InodePointer>> ask_for_name(Caller caller, InodePointer directory, std::string name);
+  Task<Attempt<InodePointer>> ask_for_name(InodePointer directory, std::string name);
   Attempt<InodePointer> directory_to_change(NodeNumber node, std::string_view name) const;
   Task<Attempt<metadata::InodeChanged>> change_names(uint32_t user, std::vector<InodePointer> named,
                                                      ClusterCalls::Maker make);
@@ -208,7 +207,6 @@ class FileSystem {
   FileLocks locks_;
   PageCache pages_{parts_, calls_};
   NameCache names_{parts_.inodes, parts_.options.memory_bytes};
-  LastMisses misses_{parts_};
   std::map<HandleNumber, Description> descriptions_;
   std::map<HandleNumber, std::shared_ptr<Listing>> listings_;
   std::shared_ptr<Listing> unfinished_listing_;  // the latest that was closed before its end

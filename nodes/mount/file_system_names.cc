@@ -33,13 +33,11 @@ std::optional<NameCache::Answer> FileSystem::kept_name(const Caller& caller, con
   return kept;
 }
 
-Task<Attempt<InodePointer>> FileSystem::ask_for_name(Caller caller, InodePointer directory,
-                                                     std::string name) {
+Task<Attempt<InodePointer>> FileSystem::ask_for_name(InodePointer directory, std::string name) {
   const Asked asked = parts_.inodes.now();
   auto found = co_await calls_.look_up(directory, name);
   const bool is_missing = !found && found.error() == ENOENT;
   if (found || is_missing) names_.keep_name(directory, name, {asked, found.value_or(nullptr)});
-  if (is_missing) misses_.note(caller.thread, directory, std::move(name), asked);
   co_return found;
 }
 
@@ -53,8 +51,7 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   const auto kept = kept_name(caller, *parent, name);
   Attempt<InodePointer> found = refuse(ENOENT);
   if (kept && kept->inode) found = kept->inode;
-  if (!kept && !misses_.precedes_creation(caller.thread, *parent, name))
-    found = co_await ask_for_name(caller, std::move(parent), name);
+  if (!kept) found = co_await ask_for_name(std::move(parent), name);
   if (found) co_await pages_.uncover_change(*found);
   if (const auto retry = retrying_.find(caller.thread); retry != retrying_.end()) {
     retry->second.told += parts_.env.now() - asked;

@@ -131,9 +131,6 @@ class KernelCaches {
   virtual Task<> extend(NodeNumber node, uint64_t length) = 0;
   // Whether a descriptor that bypasses the pages can be mapped as shared, as from Linux 6.6 on.
   virtual bool maps_direct_files() const = 0;
-  // Whether the thread waits for the lookup of the last name of a path that must not exist, in
-  // mkdir(2), or open(2) with O_CREAT and O_EXCL. False if that is not known.
-  virtual bool is_creating(uint32_t thread) const = 0;
 };
 
 // The users and groups of the machine. Nothing: it has no such account.

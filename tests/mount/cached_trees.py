@@ -1,13 +1,12 @@
 """The questions that a mount does not ask twice, with --cache and without."""
 
-import ctypes
 import errno
 import fcntl
 import os
 import sys
 import time
 
-from mounted import MountCase, eventually
+from mounted import MountCase
 from workloads import shell
 
 
@@ -93,26 +92,9 @@ class CachedTrees(MountCase):
             (self.a / str(number)).mkdir()
             create(self.b / str(number) / "new")
 
-    def test_an_old_kernel_is_not_asked_for_a_callers_system_call(self):
-        personality = ctypes.CDLL(None).personality
-        self.addCleanup(personality, personality(0x20000))  # UNAME26
-        mount = self.own_mount()
-        for _ in range(4):
-            self.assertFalse((mount.directory / "missing").exists())
-        self.assertNotIn("/syscall", shell(f"ls -l /proc/{mount.process()}/fd || true", self.a))
-
     def test_a_creation_after_a_miss_needs_no_second_query(self):
-        try:
-            with open("/proc/self/stack") as stack:
-                stack.read()
-        except OSError as error:
-            self.skipTest(f"cannot read kernel stacks here: {error.strerror}")
-
-        def takes_one_query():
-            path = self.a / str(time.monotonic_ns())
-            before = self.first.metric("queries_total")
-            self.assertFalse(path.exists())
-            path.touch(exist_ok=False)
-            return self.first.metric("queries_total") == before + 1
-
-        eventually(takes_one_query, "a creation with one query")
+        mount = self.own_mount("--cache", "1h")
+        self.assertFalse((mount.directory / "new").exists())
+        before = mount.metric("queries_total")
+        (mount.directory / "new").touch(exist_ok=False)
+        self.assertEqual(mount.metric("queries_total"), before)

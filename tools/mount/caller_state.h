@@ -1,10 +1,8 @@
 #pragma once
-// Whether the thread that waits for a request is dying, and which system call it is in. FUSE names
-// neither the signal nor the call, so the answers come from /proc.
+// Whether the thread that waits for a request is dying. The kernel tells a mount only of the first
+// signal, and not which signal it was, so the answer comes from /proc.
 
 #include <cstdint>
-
-#include "tools/mount/descriptor.h"
 
 namespace dogfs::tool {
 
@@ -16,17 +14,5 @@ enum class CallerState : uint8_t {
 };
 
 CallerState state_of_caller(uint32_t thread);
-
-class CallerCalls {
- public:
-  // As in KernelCaches. Linux shows a thread's kernel stack only to root.
-  bool is_creating(uint32_t thread);
-
- private:
-  uint32_t thread_ = 0;
-  // That thread's files in /proc.
-  Descriptor call_;
-  Descriptor stack_;
-};
 
 }  // namespace dogfs::tool

@@ -16,7 +16,6 @@
 #include "net/loop.h"
 #include "net/process.h"
 #include "nodes/mount/requests.h"
-#include "tools/mount/caller_state.h"
 #include "tools/mount/descriptor.h"
 #include "tools/mount/fuse_device.h"
 #include "tools/mount/fuse_shell.h"
@@ -38,7 +37,6 @@ class FuseChannel final : public mount::KernelCaches {
   void outdate(mount::NodeNumber node) override;
   Task<> extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return maps_direct_files_; }
-  bool is_creating(uint32_t thread) const override { return calls_.is_creating(thread); }
 
  private:
   // The size of the request in `memory_`; 0: the file system is unmounted.
@@ -58,7 +56,6 @@ class FuseChannel final : public mount::KernelCaches {
   Handshake* handshake_ = nullptr;
   bool maps_direct_files_ = false;
   MutableBuffer memory_;
-  mutable CallerCalls calls_;
 };
 
 }  // namespace dogfs::tool

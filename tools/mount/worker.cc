@@ -40,7 +40,6 @@ class NoKernel final : public mount::KernelCaches {
   void outdate(mount::NodeNumber /*node*/) override {}
   Task<> extend(mount::NodeNumber /*node*/, uint64_t /*length*/) override { co_return; }
   bool maps_direct_files() const override { return false; }
-  bool is_creating(uint32_t /*thread*/) const override { return false; }
 };
 
 Task<Result<void>> attach_once(Env& env, nodes::Client& client, MountPlan& plan) {

@@ -134,7 +134,6 @@ class Kernel : private mount::KernelCaches {
   void outdate(mount::NodeNumber node) override;
   Task<> extend(mount::NodeNumber node, uint64_t length) override;
   bool maps_direct_files() const override { return traits_.maps_direct_files; }
-  bool is_creating(uint32_t thread) const override { return creating_.contains(thread); }
 
   Task<> run_mounted(Nursery& releases, std::function<Task<>()> work);
   static Task<Locked> lock_inode(Node node);
@@ -162,7 +161,6 @@ class Kernel : private mount::KernelCaches {
   const std::unique_ptr<mount::Handover> handover_;
   mount::MountOptions options_;
   std::map<uint32_t, uint32_t> users_;
-  std::set<uint32_t> creating_;    // processes in the lookup of an exclusive open
   CancelScope* worker_ = nullptr;  // while it is mounted
   Event worker_restarted_{env_};
   SimulatedAccounts accounts_{env_};

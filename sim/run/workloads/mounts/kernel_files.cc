@@ -25,9 +25,7 @@ SystemCall<Descriptor> Kernel::open(Node directory, std::string name, OpenReques
 
 SystemCall<Descriptor> Kernel::open_once(Node directory, std::string name, OpenRequest request) {
   if (request.mode.exclusive) drop_name(directory, name);
-  if (request.mode.exclusive && request.creates) creating_.insert(request.process);
   const auto found = co_await look_up(directory, name, request.process);
-  creating_.erase(request.process);
   if (found && request.mode.exclusive) co_return std::unexpected(EEXIST);
   if (found) {
     CO_TRY(opened, co_await files_.open(caller(request.process), (*found)->number, request.mode));

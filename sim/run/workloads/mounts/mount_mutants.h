@@ -60,7 +60,6 @@ inline std::vector<Mutant> mount_mutants() {
        "mount_diaries_followed"},
       {"M3503", "lseek takes mapped bytes for a hole", model, "mount_mapped_writes"},
       {"M3504", "the close of a duplicate ends a version", model, "mount_saves_counted"},
-      {"M5400", "an open repeats its thread's last miss", model, "mount_looks"},
       {"M5401", "a cache outlasts its stated time", model, "mount_looks_after_expiry"},
       {"M5402", "a cache hides its mount's own change", model, "mount_looks_cached"},
       {"M5403", "a cache outlasts a lock", model, "mount_looks_after_lock"},
