@@ -28,7 +28,8 @@ class MountClock {
     if (!heard_ || MUTANT("M4312")) return own;
     const Duration behind(cluster_now().nanoseconds - own.nanoseconds);
     const Duration drift = (env_.now() - *heard_) / 100;
-    return behind > kTolerance + drift ? cluster_now() : own;
+    // A change must be dated later than the answer before it, even if no time has passed since.
+    return behind > kTolerance + drift ? WallTime{cluster_now().nanoseconds + 1} : own;
   }
 
  private:
