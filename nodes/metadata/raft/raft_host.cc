@@ -17,7 +17,7 @@ constexpr Duration kSyncRemembered = std::chrono::seconds(3);
 // After a slow round no follower is deferred for a multiple of its excess, so that waiting for an
 // erratic member takes a small share of all time.
 constexpr int kSlowRoundsPerTick = 4;
-constexpr int kDeferralPauseFactor = 10;
+constexpr int kDeferralPauseFactor = 5;
 constexpr Duration kDeferralPauseMax = std::chrono::seconds(1);
 
 std::string nodes_of(const std::vector<raft::Member>& members) {
@@ -263,10 +263,9 @@ void RaftHost::end_timed_round() {
   const Instant now = env_.now();
   const Duration took = now - timed_round_->began;
   quorum_wait_ = std::max(quorum_wait_, took);
-  if (const Duration excess = took - options_.tick / kSlowRoundsPerTick; excess > Duration()) {
-    const Duration pause = std::min(kDeferralPauseFactor * excess, kDeferralPauseMax);
-    may_defer_from_ = std::max(may_defer_from_, now + pause);
-  }
+  const Duration excess = took - options_.tick / kSlowRoundsPerTick;
+  if (excess > Duration() && timed_round_->began >= may_defer_from_)
+    may_defer_from_ = now + std::min(kDeferralPauseFactor * excess, kDeferralPauseMax);
   timed_round_.reset();
 }
 
