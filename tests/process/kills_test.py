@@ -8,6 +8,7 @@ import os
 import pathlib
 import random
 import signal
+import subprocess
 import sys
 import unittest
 
@@ -86,6 +87,28 @@ class Kills(MachineCase):
 
         rclone().run("rclone", "mkdir", "dogfs:files")
         self.check(put, get, lambda copy: rclone().run("rclone", "copy", "dogfs:files", copy))
+
+
+def child_of(pid):
+    found = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, check=False)
+    return int(found.stdout.split()[0]) if found.stdout else None
+
+
+class Starts(MachineCase):
+    def test_a_stop_in_the_middle_of_a_start_leaves_no_server(self):
+        cluster = self.new_cluster("--meta", 1, "--chunk", 1, "--policy", "rep-1")
+        cluster.dogfs("cluster", "down")
+        # The new process hangs in opening its log, before it becomes a server.
+        log = cluster.directory / "meta-1/server.log"
+        log.unlink()
+        os.mkfifo(log)
+        self.addCleanup(lambda: os.close(os.open(log, os.O_RDONLY | os.O_NONBLOCK)))
+        keeper = cluster.serve("cluster", "up", "--foreground", "--dir", cluster.directory)
+        starter = eventually(lambda: child_of(keeper.process.pid), "the starter")
+        server = eventually(lambda: child_of(starter), "the server")
+        keeper.process.terminate()
+        self.assertEqual(keeper.process.wait(), 0, keeper.said())
+        eventually(lambda: not os.path.exists(f"/proc/{server}/cwd"), "the end of the server")
 
 
 if __name__ == "__main__":

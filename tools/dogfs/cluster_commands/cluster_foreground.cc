@@ -17,6 +17,7 @@
 #include "core/base/limits.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/local_cluster/directory_lock.h"
 #include "tools/dogfs/local_cluster/local_gateway.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
 #include "tools/dogfs/master_key/key_files.h"
@@ -137,6 +138,7 @@ class ClusterKeeper {
 
  private:
   static constexpr Duration kTick = 500ms;
+  static constexpr Duration kLockWaitMax = 30s;
 
   // The exit code of the child; nothing if a signal asked to stop meanwhile.
   Result<std::optional<int>> start_and_wait() {
@@ -150,7 +152,18 @@ class ClusterKeeper {
     }
     if (!stopping_) return starter_code_;
     if (starter_ != 0 && ::kill(starter_, SIGKILL) == 0) ::waitpid(starter_, nullptr, 0);
+    wait_for_directory();
     return std::nullopt;
+  }
+
+  // A process that the killed starter has just forked shares its lock for a moment.
+  void wait_for_directory() {
+    const auto end = std::chrono::steady_clock::now() + kLockWaitMax;
+    while (std::chrono::steady_clock::now() < end) {
+      const auto lock = DirectoryLock::take(directory_);
+      if (lock || !lock.error().is(Code::kUnavailable)) return;
+      wait(10ms);
+    }
   }
 
   // Like wait(), but the end of a child does not shorten the pause.

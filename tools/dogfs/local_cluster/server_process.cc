@@ -1,22 +1,20 @@
 #include "tools/dogfs/local_cluster/server_process.h"
 
 #include <chrono>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <thread>
 
-#include <fcntl.h>
 #include <pwd.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/system_error.h"
+#include "tools/dogfs/local_cluster/detached_start.h"
 
 namespace dogfs::tool {
 namespace {
@@ -50,53 +48,6 @@ std::string owner(int pid) {
   return user != nullptr ? user->pw_name : fmt::to_string(status.st_uid);
 }
 
-// Input from nowhere, output to the log, and nothing else of the starter's: neither his descriptors
-// (a lock, a pipe that somebody reads to its end) nor his working directory (a file system that
-// is to be unmounted).
-class SpawnFiles {
- public:
-  SpawnFiles(const std::filesystem::path& directory, const std::filesystem::path& log) {
-    posix_spawn_file_actions_init(&actions_);
-    posix_spawn_file_actions_addopen(&actions_, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_addopen(&actions_, STDOUT_FILENO, log.c_str(),
-                                     O_WRONLY | O_CREAT | O_APPEND, 0644);
-    posix_spawn_file_actions_adddup2(&actions_, STDOUT_FILENO, STDERR_FILENO);
-    posix_spawn_file_actions_addclosefrom_np(&actions_, STDERR_FILENO + 1);
-    posix_spawn_file_actions_addchdir_np(&actions_, directory.c_str());
-  }
-  ~SpawnFiles() { posix_spawn_file_actions_destroy(&actions_); }
-  SpawnFiles(const SpawnFiles&) = delete;
-  SpawnFiles& operator=(const SpawnFiles&) = delete;
-  const posix_spawn_file_actions_t* get() const { return &actions_; }
-
- private:
-  posix_spawn_file_actions_t actions_;
-};
-
-// A session of its own: neither the terminal's hang-up nor its control-C reaches the server. No
-// signal is blocked or ignored, whatever the starter does with them.
-class SpawnAttributes {
- public:
-  SpawnAttributes() {
-    sigset_t none;
-    sigset_t all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_init(&attributes_);
-    posix_spawnattr_setsigmask(&attributes_, &none);
-    posix_spawnattr_setsigdefault(&attributes_, &all);
-    posix_spawnattr_setflags(&attributes_,
-                             POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  }
-  ~SpawnAttributes() { posix_spawnattr_destroy(&attributes_); }
-  SpawnAttributes(const SpawnAttributes&) = delete;
-  SpawnAttributes& operator=(const SpawnAttributes&) = delete;
-  const posix_spawnattr_t* get() const { return &attributes_; }
-
- private:
-  posix_spawnattr_t attributes_;
-};
-
 // What a pid file says.
 struct Started {
   int pid = 0;
@@ -124,26 +75,12 @@ std::optional<int> ServerProcess::running() const {
 Result<void> ServerProcess::start(const std::filesystem::path& program,
                                   const std::vector<std::string>& arguments) {
   if (running()) return fail(Code::kExists, "{} is running already", name());
-  std::vector<char*> argv{const_cast<char*>(program.c_str())};
-  for (const auto& argument : arguments) argv.push_back(const_cast<char*>(argument.c_str()));
-  argv.push_back(nullptr);
-
   std::error_code no_log;
   const auto log_size = std::filesystem::file_size(log_file(), no_log);
-  const SpawnFiles files(directory_, log_file());
-  const SpawnAttributes attributes;
-  pid_t pid = 0;
-  const int error =
-      posix_spawn(&pid, program.c_str(), files.get(), attributes.get(), argv.data(), environ);
-  if (error != 0)
-    return fail(Code::kIo, "cannot start {}: {}", program.string(), std::strerror(error));
-
-  auto noted = replace_file(pid_file(), fmt::format("{} {} {}\n", pid, start_time(pid).value_or(0),
-                                                    no_log ? 0 : log_size));
-  if (noted) return noted;
-  kill(pid, SIGKILL);  // or nobody could find it again
-  waitpid(pid, nullptr, 0);
-  return noted;
+  return start_detached({program, arguments, directory_, log_file()}, [&](int pid) {
+    return replace_file(pid_file(), fmt::format("{} {} {}\n", pid, start_time(pid).value_or(0),
+                                                no_log ? 0 : log_size));
+  });
 }
 
 Result<void> ServerProcess::forget() const {

@@ -1,0 +1,92 @@
+#include "tools/dogfs/local_cluster/detached_start.h"
+
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <tuple>
+
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace dogfs::tool {
+namespace {
+
+// The child's end of a socket pair: a byte lets the child go on, and errno goes back.
+constexpr int kStarterSocket = STDERR_FILENO + 1;
+
+bool open_as_descriptor(int descriptor, const char* path, int flags) {
+  const int opened = ::open(path, flags, 0644);
+  if (opened < 0 || opened == descriptor) return opened >= 0;
+  return ::dup2(opened, descriptor) >= 0 && ::close(opened) == 0;
+}
+
+// The child keeps nothing of the starter: no descriptor (a lock, or a pipe that somebody reads to
+// its end), no working directory, no terminal, and no blocked or ignored signal. The starter may
+// have threads, so the child takes no lock and no memory.
+[[noreturn]] void become_detached(const DetachedProgram& detached, char* const* argv, int socket) {
+  if (::dup2(socket, kStarterSocket) < 0) ::_exit(1);
+  ::fcntl(kStarterSocket, F_SETFD, FD_CLOEXEC);
+  ::closefrom(kStarterSocket + 1);
+  ::setsid();
+  for (int number = 1; number < NSIG; ++number) std::ignore = std::signal(number, SIG_DFL);
+  sigset_t none;
+  sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  if (char go = 0; ::read(kStarterSocket, &go, 1) != 1) ::_exit(1);
+  if (open_as_descriptor(STDIN_FILENO, "/dev/null", O_RDONLY) &&
+      open_as_descriptor(STDOUT_FILENO, detached.log.c_str(), O_WRONLY | O_CREAT | O_APPEND) &&
+      ::dup2(STDOUT_FILENO, STDERR_FILENO) >= 0 && ::chdir(detached.directory.c_str()) == 0)
+    ::execv(argv[0], argv);
+  const int error = errno;
+  ::send(kStarterSocket, &error, sizeof error, MSG_NOSIGNAL);
+  ::_exit(1);
+}
+
+// Returns errno, or 0 when exec has closed the child's end.
+int release_detached(int socket) {
+  if (::send(socket, "", 1, MSG_NOSIGNAL) < 0) return errno;
+  int error = 0;
+  while (::recv(socket, &error, sizeof error, MSG_WAITALL) < 0)
+    if (errno != EINTR) return errno;
+  return error;
+}
+
+}  // namespace
+
+Result<void> start_detached(const DetachedProgram& detached,
+                            const std::function<Result<void>(int pid)>& record) {
+  const auto outcome = [&](int error) -> Result<void> {
+    if (error == 0) return {};
+    return fail(Code::kIo, "cannot start {}: {}", detached.program.string(), std::strerror(error));
+  };
+  std::vector<std::string> words = detached.arguments;
+  words.insert(words.begin(), detached.program.string());
+  std::vector<char*> argv(words.size() + 1);
+  for (size_t i = 0; i < words.size(); ++i) argv[i] = words[i].data();
+
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return outcome(errno);
+  // The starter's signal handlers must not run in the child.
+  sigset_t all;
+  sigset_t before;
+  sigfillset(&all);
+  ::pthread_sigmask(SIG_SETMASK, &all, &before);
+  const pid_t pid = ::fork();
+  if (pid == 0) {
+    ::close(ends[0]);
+    become_detached(detached, argv.data(), ends[1]);
+  }
+  Result<void> started = outcome(pid < 0 ? errno : 0);
+  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  ::close(ends[1]);
+  if (started) started = record(pid);
+  if (started) started = outcome(release_detached(ends[0]));
+  ::close(ends[0]);
+  if (!started && pid > 0 && ::kill(pid, SIGKILL) == 0) ::waitpid(pid, nullptr, 0);
+  return started;
+}
+
+}  // namespace dogfs::tool

@@ -1,0 +1,25 @@
+#pragma once
+// Starts a program that outlives its starter. The program begins only after its pid is recorded, so
+// a starter that is killed at any moment leaves no process that nobody can find.
+
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+
+namespace dogfs::tool {
+
+struct DetachedProgram {
+  std::filesystem::path program;
+  std::vector<std::string> arguments;
+  std::filesystem::path directory;  // its working directory
+  std::filesystem::path log;        // gets its output
+};
+
+// kIo, or the error of `record`. After an error the program does not run.
+Result<void> start_detached(const DetachedProgram& detached,
+                            const std::function<Result<void>(int pid)>& record);
+
+}  // namespace dogfs::tool
