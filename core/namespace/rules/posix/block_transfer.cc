@@ -1,6 +1,10 @@
 #include "core/namespace/rules/posix/block_transfer.h"
 
+#include <algorithm>
+
+#include "core/base/digest.h"
 #include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/rewriting/moves.h"
 
@@ -11,11 +15,24 @@ void BlockTransfer::add(Shares Block::* side, FileHandle holder, std::span<const
     Share& share = (blocks_[extent.block].*side)[holder];
     share.bytes += extent.length;
     ++share.extents;
+    share.ranges +=
+        static_cast<uint32_t>(Digest().add(extent.block_offset).add(extent.length).value());
   }
 }
 
 void BlockTransfer::lends(FileHandle holder, std::span<const Extent> extents) {
   for (const Extent& extent : extents) blocks_[extent.block].lender = holder;
+}
+
+// A holder that has as many bytes as before, but others, must lose its ReferrerRow::ranges.
+bool BlockTransfer::is_unchanged(const Tables& tables, const Block& block) {
+  const bool has_ranges = tables.settings().settings.cluster_version >= kAgingVersion;
+  return std::ranges::equal(block.had, block.has, [&](const auto& before, const auto& after) {
+    const Share& was = before.second;
+    const Share& now = after.second;
+    return before.first == after.first && was.bytes == now.bytes && was.extents == now.extents &&
+           (!has_ranges || was.ranges == now.ranges);
+  });
 }
 
 void BlockTransfer::add_referrers(Tables& tables, BlockId id, const Block& block, BlockRow row) {
@@ -34,7 +51,7 @@ void BlockTransfer::add_referrers(Tables& tables, BlockId id, const Block& block
 
 void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste waste) const {
   for (const auto& [id, block] : blocks_) {
-    if (block.had == block.has) continue;
+    if (is_unchanged(tables, block)) continue;
     const BlockRow row = *tables.block(id);
     Share kept;
     bool is_split = false;

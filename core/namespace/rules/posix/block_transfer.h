@@ -30,7 +30,7 @@ class BlockTransfer {
   struct Share {
     uint64_t bytes = 0;
     uint32_t extents = 0;
-    bool operator==(const Share&) const = default;
+    uint32_t ranges = 0;  // a fingerprint of the extents' places in the block
   };
   using Shares = std::map<FileHandle, Share>;
   struct Block {
@@ -40,6 +40,7 @@ class BlockTransfer {
   };
 
   void add(Shares Block::* side, FileHandle holder, std::span<const Extent> extents);
+  static bool is_unchanged(const Tables& tables, const Block& block);
   static void add_referrers(Tables& tables, BlockId id, const Block& block, BlockRow row);
 
   std::map<BlockId, Block> blocks_;

@@ -230,6 +230,21 @@ TEST_CASE("a block that an unfinished upload shares is counted by its true lengt
   fs.check_all();
 }
 
+TEST_CASE("a file that gets other bytes of the same pack no longer counts as its copy's equal") {
+  PosixFixture fs;
+  const InodeName file = fs.create("/top/f");
+  const auto overwrite = [&](char byte) {
+    fs.change(fs.writing(file, {.ranges = {{0, 5000}}}, std::string(5000, byte), Via::kPack));
+  };
+  overwrite('a');
+  fs.must(Copy{.from = "/top/f", .to = "/top/copy"});
+  const BlockId block = fs.joined().tables().file(file.file)->extents.at(0).block;
+  CHECK_EQ(fs.joined().tables().rewrites().live_bytes(block), 5000);
+  overwrite('b');
+  CHECK_EQ(fs.joined().tables().rewrites().live_bytes(block), 10'000);
+  fs.check_all();
+}
+
 class VersionedWrites : public PosixFixture {
  public:
   VersionedWrites() { keep_versions(); }
