@@ -53,6 +53,15 @@ chunk::ShardName behind_block(uint64_t block) {
   return {BlockId(block), UINT32_MAX, Generation(UINT64_MAX)};
 }
 
+// Append logs take their places among the shards of a page, with nothing but their names.
+void add_logs_to_page(const std::vector<chunk::ShardName>& logs, const chunk::ShardName& after,
+                      std::vector<chunk::Store::Listed>& page) {
+  for (const chunk::ShardName& name : logs)
+    if (name > after) page.push_back({name, chunk::ShardFacts()});
+  std::ranges::sort(page, {}, &chunk::Store::Listed::name);
+  while (page.size() > kReportPage) page.pop_back();
+}
+
 // `scrub`: null before there is one.
 template <class Request>
 Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request) {
@@ -521,10 +530,13 @@ Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
   page.set_store(registration_.store.value);
   page.set_report(reports_);
   page.set_after(after.block.value);
-  const auto shards = co_await parts_.disks.list(after, kReportPage);
+  auto shards = co_await parts_.disks.list(after, kReportPage);
+  if (!shards.empty() && MUTANT("M118")) shards.back().facts = fail(Code::kIo, "it is left out");
+  for (size_t disk = 0; disk < parts_.disks.count(); ++disk)
+    add_logs_to_page(parts_.logs.names(disk), after, shards);
   for (const auto& [name, facts] : shards) {
     after = name;
-    if (!facts || (MUTANT("M118") && name == shards.back().name)) continue;
+    if (!facts) continue;
     auto& row = *page.add_shards();
     row.set_block(name.block.value);
     row.set_shard(name.shard);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/base/mutation.h"
+#include "core/namespace/store/tables.h"
 #include "core/proto/cluster.pb.h"
 #include "core/repair/rows.h"
 
@@ -32,7 +33,7 @@ void add_doubtful(BlockId id, const BlockRow& row, uint32_t index, proto::ShardR
   doubtful.set_generation(row.generation.value);
 }
 
-// Reports do not name append logs. They are few, so the server is told of each that it must have.
+// Older builds report no append logs. So the server is told of each that it must have.
 void ask_for_logs(BlockId id, const BlockRow& row, NodeId node, proto::ShardReportReply& reply) {
   if (row.is_garbage() || MUTANT("M160")) return;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
@@ -57,6 +58,18 @@ void compare_block(BlockId id, const BlockRow& row, NodeId node, const Named& na
   }
 }
 
+// A converted log stays known while it waits for its deletion.
+void strike_known(BlockId id, const BlockRow& row, NodeId node, Named& named) {
+  const auto strike = [&](const std::vector<ShardRow>& shards, Generation generation) {
+    for (uint32_t i = 0; i < shards.size(); ++i)
+      if (shards[i].node == node) named.erase({id.value, i, generation.value});
+  };
+  strike(row.shards, row.generation);
+  if (!row.append) return;
+  for (const metadata::FormerRow& former : row.append->former)
+    if (row.append->is_log(former.generation)) strike(former.shards, former.generation);
+}
+
 }  // namespace
 
 bool takes_more_doubts(const proto::ShardReportReply& reply) {
@@ -72,15 +85,11 @@ std::vector<metadata::StrayShard> compare(const metadata::StateMachine& state,
   const BlockId after(std::max(page.after(), resumed));
   const BlockId end(page.last() ? UINT64_MAX : page.upto());
   Named named = named_in(page);
-  const auto strike_known = [&](BlockId id, const BlockRow& row) {
-    for (uint32_t i = 0; i < row.shards.size(); ++i)
-      if (row.shards[i].node == node) named.erase({id.value, i, row.generation.value});
-  };
   // The page before may have ended between two shards of one block.
-  if (const auto row = state.tables().block(after)) strike_known(after, *row);
+  if (const auto row = state.tables().block(after)) strike_known(after, *row, node, named);
   const auto visit = [&](BlockId id, const BlockRow& row) {
     compare_block(id, row, node, named, reply);
-    strike_known(id, row);
+    strike_known(id, row, node, named);
     if (!takes_more_doubts(reply)) budget.end();
   };
   const BlockId checked = repair::visit_blocks(state, after, budget, visit, end);
