@@ -1,6 +1,8 @@
 #include "core/namespace/partition/read_set.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/store/groups/holders.h"
@@ -15,7 +17,8 @@ constexpr size_t kBlockAndReferrers = 3;
 constexpr size_t kBlocksAhead = 64;
 constexpr size_t kBytesAheadMax = 256 * limits::kKiB;
 constexpr int kLevelsAhead = 8;
-constexpr size_t kChainRows = 2;  // the one name, and room to see that no other follows
+constexpr size_t kChainRows = 2;         // the one name, and room to see that no other follows
+constexpr size_t kChainStepsMax = 1024;  // of all chains in one claim
 
 class ClaimPlanner {
  public:
@@ -67,9 +70,11 @@ class ClaimPlanner {
     if (is_file) return;
     const bool in_page = levels > 0 && tables_.shared(entry.id) == nullptr;
     if (!in_page && !reach_.chains) return;
+    if (followed_.contains({entry.id, levels})) return;
     if (levels > 0) sums_.push_back(entry.id);
     // A deep key is a chain of directories with one name each. Follow it, to save rounds.
-    if (only_name(entry.id) && bytes_ < kBytesAheadMax) {
+    if (followed_.size() < kChainStepsMax && bytes_ < kBytesAheadMax && only_name(entry.id)) {
+      followed_.emplace(entry.id, levels);
       rows_left_ += kChainRows;
       take_below(entry.id, levels);
       rows_left_ -= std::min(rows_left_, kChainRows - 1);
@@ -80,7 +85,7 @@ class ClaimPlanner {
 
   void take_sums(InodeId directory) {
     sums_.push_back(directory);
-    while (reach_.chains) {
+    while (reach_.chains && summed_.size() < kChainStepsMax && summed_.insert(directory).second) {
       const auto name = only_name(directory);
       if (!name || name->kind != EntryKind::kDirectory) return;
       sums_.push_back(directory = name->id);
@@ -125,6 +130,9 @@ class ClaimPlanner {
   std::vector<KeyInterval> shared_;
   std::vector<KeyInterval> exclusive_;
   std::vector<InodeId> sums_;
+  // A transaction that tries again wants every level of a chain at once. Each is passed only once.
+  std::set<std::pair<InodeId, int>> followed_;  // with the levels that were left
+  std::set<InodeId> summed_;
 };
 
 void add_read_set(const Tables& tables, std::string_view key, std::string_view value,
