@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <span>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
@@ -112,16 +114,30 @@ std::span<const metadata::Extent> run_of_one_policy(const metadata::Tables& tabl
   return {};
 }
 
+// Ranges of blocks that do not overlap: the offset of each, by its block and its end.
+using JoinableRanges = std::map<std::pair<BlockId, uint64_t>, uint64_t>;
+
+// False: a move would not join the extent with its neighbours. Bytes that a file has twice get only
+// one new place. The extents of an encrypted file never merge, so each of its blocks counts once.
+bool add_joinable(JoinableRanges& ranges, const metadata::FileRow& row,
+                  const metadata::Extent& extent) {
+  const uint64_t begin = row.segments.empty() ? extent.block_offset : 0;
+  const uint64_t end = row.segments.empty() ? begin + extent.length : UINT64_MAX;
+  const auto next = ranges.upper_bound({extent.block, begin});
+  if (next != ranges.end() && next->first.first == extent.block && next->second < end) return false;
+  return ranges.try_emplace({extent.block, end}, begin).second;
+}
+
 // A block keeps its logs for a while, which tell the next primary the last records.
 std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
                                            metadata::FileHandle file) {
   metadata::FileRow row = *tables.file(file);
   const uint64_t most = std::min(moved_block_bytes(tables), metadata::block_bytes_of(tables, row));
-  std::set<BlockId> seen;
+  JoinableRanges seen;
   for (metadata::Extent& extent : row.extents)
     if (extent.length > most / limits::kJoinedExtentsMin ||
         !tables.owns_slot(slot_of(extent.block)) || tables.appends().contains(extent.block) ||
-        tables.formers().contains(extent.block) || !seen.insert(extent.block).second)
+        tables.formers().contains(extent.block) || !add_joinable(seen, row, extent))
       extent.length = 0;
   std::vector<metadata::MovedRange> ranges;
   metadata::RewriteTarget target;
