@@ -450,8 +450,10 @@ Task<> Heartbeat::delete_shard(chunk::ShardName name, PlacementVersion until) {
     deleted_.insert(name);
     co_return;
   }
-  const auto removed = parts_.logs.contains(name) ? co_await parts_.logs.remove(name)
-                                                  : co_await parts_.disks.remove(name, until);
+  auto removed = parts_.logs.contains(name) ? co_await parts_.logs.remove(name)
+                                            : co_await parts_.disks.remove(name, until);
+  // This fails while a disk has not said which logs it has.
+  if (!removed && removed.error().is(Code::kNotFound)) removed = co_await parts_.logs.remove(name);
   ordered_.erase(name);
   if (removed || removed.error().is(Code::kNotFound)) {
     deleted_.insert(name);

@@ -254,7 +254,8 @@ std::optional<metadata::AckDeleted> Deletion::shards_of_gone_server() const {
 
 // A dead server confirms no deletion, and does not count as gone while a block needs it. So a block
 // whose conversion waits for that deletion would wait for ever. A server that dies during its drain
-// keeps that state. Should the server return, its report shows these shards as orphans.
+// keeps that state. Should the server return, its report shows these shards as orphans. Reports
+// do not name append logs, so those keep their orders. One generation alone holds nothing up.
 std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
   const metadata::StateMachine& state = group_.state();
   if (state.settings().cluster_version < metadata::kGenerationsDeletedVersion) return std::nullopt;
@@ -263,6 +264,7 @@ std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
     held_up_seen_ = block;
     if (!block) break;
     for (const auto& shard : metadata::ordered_shards(*state.tables().block(block))) {
+      if (shard.generation == metadata::kLogGeneration) continue;
       const placement::NodeState holder = state_of_holder(state.cluster_map(), shard.node);
       // Mutant M365: the block waits.
       if ((holder == placement::NodeState::kDead || holder == placement::NodeState::kDraining) &&

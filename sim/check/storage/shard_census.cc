@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
 
 #include "core/base/check.h"
+#include "core/base/limits.h"
 #include "core/ec/codec.h"
 #include "core/namespace/store/tables.h"
 #include "sim/check/storage/shard_place.h"
@@ -109,6 +111,31 @@ std::set<chunk::ShardName> committed_shards(const std::vector<CommittedCommand>&
     if (const auto* commit = std::get_if<metadata::CommitBlocks>(&operation))
       for (const auto& block : commit->blocks) add(block);
     if (const auto* commit = std::get_if<metadata::CommitConversion>(&operation)) add(*commit);
+  }
+  return shards;
+}
+
+// The leader confirms single deletions in the place of a dead or draining server, if the block has
+// too many former generations for another conversion. Those shards stay until the server's report.
+std::set<chunk::ShardName> written_off_shards(const std::vector<CommittedCommand>& commands) {
+  std::set<chunk::ShardName> shards;
+  std::set<NodeId> leaving;  // at some time: a group may hear late that the server is back
+  std::map<BlockId, size_t> conversions;
+  for (const CommittedCommand& committed : commands) {
+    if (!committed.response) continue;
+    const auto& operation = committed.command.operation;
+    if (const auto* begin = std::get_if<metadata::BeginConversion>(&operation))
+      ++conversions[begin->block];
+    if (const auto* set = std::get_if<metadata::SetNodeState>(&operation))
+      if (set->state == placement::NodeState::kDead ||
+          set->state == placement::NodeState::kDraining)
+        leaving.insert(set->node);
+    const auto* ack = std::get_if<metadata::AckDeleted>(&operation);
+    if (ack == nullptr || ack->shards.size() != 1 || !leaving.contains(ack->node)) continue;
+    const metadata::DeletedShard& shard = ack->shards.front();
+    if (shard.generation > metadata::kLogGeneration &&
+        conversions[shard.block] >= limits::kFormerGenerationsMax)
+      shards.insert({shard.block, shard.index, shard.generation});
   }
   return shards;
 }
@@ -346,7 +373,8 @@ void ShardCensus::check_code(BlockId id, const ec::StripeShape& shape,
 }
 
 void ShardCensus::check_files(const std::vector<CommittedCommand>& commands) {
-  const auto committed = committed_shards(commands);
+  auto committed = committed_shards(commands);
+  for (const chunk::ShardName& name : written_off_shards(commands)) committed.erase(name);
   const auto repaired = repaired_blocks(commands);
   const auto late = late_shards(commands);
   const auto given_up = nodes_given_up(commands);

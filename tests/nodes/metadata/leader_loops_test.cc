@@ -519,6 +519,27 @@ TEST_CASE("the logs of a converted block are ordered away after their grace, and
   play(former_generations);
 }
 
+Task<> held_up_recoding(Leader& leader) {
+  const ClientId client = co_await with_servers(leader, 3);
+  const auto block = co_await leader.begin_append(client, "/log");
+  const BlockId id = block.block.block;
+  std::vector<Operation> steps{
+      BeginSeal{block.file, id}, FixAppend{block.file, id, Epoch(2), 100, {0, 1, 2}},
+      BeginConversion{id, kLogGeneration, 5, {}}, CommitConversion{id, Generation(2), {{0, 1}}},
+      ConvertBlocks{{id}, *placement::Policy::parse("rep-2"), true}};
+  for (uint64_t attempt = 1; attempt <= limits::kFormerGenerationsMax; ++attempt)
+    steps.emplace_back(BeginConversion{id, Generation(2), attempt, {}});
+  for (const auto& shard : block.block.shards)
+    steps.emplace_back(SetNodeState{shard.node, NodeState::kDraining, {}});
+  for (const Operation& step : steps) co_await leader.must(step);
+  co_await leader.env.sleep(15s);
+  CHECK(leader.group->state().tables().garbage().held_up().empty());
+  for (const auto& shard : block.block.shards)
+    CHECK_EQ(leader.deletion->orders_for(shard.node, 1).at(0).generation, kLogGeneration);
+}
+
+TEST_CASE("a draining server keeps its order to delete a log") { play(held_up_recoding); }
+
 // A settled block of a pack, on all three servers, of which a file has a tenth.
 Task<BlockId> sparse_block(Leader& leader, ClientId client, int number) {
   const auto pack = co_await leader.begin_append(client, fmt::format("/.packs/rep-3.{}", number));
