@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/check/command_origin.h"
+#include "sim/check/position_bounds.h"
 
 namespace dogfs::sim {
 namespace {
@@ -66,13 +67,6 @@ struct Upload {
   bool ended = false;      // published, abandoned or expired
 };
 
-// The bounds that real time sets to an operation's position: after all that ended before it began,
-// before all that began after it ended.
-struct Bounds {
-  LogIndex low;
-  LogIndex high{UINT64_MAX};
-};
-
 // What a pack refuses is uploaded, and that may be refused without an answer that has a position.
 bool went_another_way(const Operation& operation, const CommittedCommand& committed) {
   return operation.outcome == Outcome::kRefused && operation.code == Code::kUnavailable &&
@@ -106,8 +100,6 @@ class Checker {
   void index_requests();
   void place_operations();
   void find_bounds();
-  void find_low_bounds(std::vector<size_t> all, std::vector<size_t> placed);
-  void find_high_bounds(std::vector<size_t> all, std::vector<size_t> placed);
   void check_order(size_t number);
   void check_refused_put(size_t number);
   void sort_reads();
@@ -159,7 +151,7 @@ class Checker {
   std::multimap<std::string, size_t> refused_files_;  // path -> StartUpload or Publish of commands_
   std::map<size_t, size_t> claimed_;                  // commands_ -> operations_
   std::vector<LogIndex> positions_;                   // of operations; 0: none
-  std::vector<Bounds> bounds_;                        // of operations
+  std::vector<PositionBounds> bounds_;                // of operations
   std::vector<size_t> reads_;                         // operations with a position, by it
   size_t next_read_ = 0;
   std::vector<size_t> floating_;  // answers without a position, not yet explained
@@ -231,47 +223,15 @@ void Checker::place_operations() {
 }
 
 void Checker::find_bounds() {
-  bounds_.resize(operations_.size());
-  std::vector<size_t> all(operations_.size()), placed;
-  for (size_t i = 0; i < all.size(); ++i) {
-    all[i] = i;
+  std::vector<size_t> placed;
+  for (size_t i = 0; i < operations_.size(); ++i) {
     const auto outcome = operations_[i].outcome;
     if (positions_[i] && (outcome == Outcome::kDone || outcome == Outcome::kRefused))
       placed.push_back(i);
   }
-  find_low_bounds(all, placed);
-  find_high_bounds(all, placed);
+  bounds_ = find_position_bounds(operations_, positions_, placed);
   for (const size_t i : placed) check_order(i);
   for (size_t i = 0; i < operations_.size(); ++i) check_refused_put(i);
-}
-
-// Sweeps through time: the highest position that was answered before each operation began.
-void Checker::find_low_bounds(std::vector<size_t> all, std::vector<size_t> placed) {
-  std::ranges::sort(all, {}, [&](size_t i) { return std::pair(operations_[i].began, i); });
-  std::ranges::sort(placed, {}, [&](size_t i) { return std::pair(operations_[i].ended, i); });
-  size_t next = 0;
-  LogIndex low;
-  for (const size_t i : all) {
-    for (; next < placed.size() && operations_[placed[next]].ended < operations_[i].began; ++next)
-      low = std::max(low, positions_[placed[next]]);
-    bounds_[i].low = low;
-  }
-}
-
-// Sweeps back: the lowest position among operations that began after each one ended.
-void Checker::find_high_bounds(std::vector<size_t> all, std::vector<size_t> placed) {
-  const std::greater<> latest_first;
-  std::ranges::sort(all, latest_first,
-                    [&](size_t i) { return std::pair(operations_[i].ended, i); });
-  std::ranges::sort(placed, latest_first,
-                    [&](size_t i) { return std::pair(operations_[i].began, i); });
-  size_t next = 0;
-  LogIndex high(UINT64_MAX);
-  for (const size_t i : all) {
-    for (; next < placed.size() && operations_[placed[next]].began > operations_[i].ended; ++next)
-      high = std::min(high, positions_[placed[next]]);
-    bounds_[i].high = high;
-  }
 }
 
 void Checker::check_order(size_t number) {
