@@ -254,8 +254,8 @@ std::optional<metadata::AckDeleted> Deletion::shards_of_gone_server() const {
 
 // A dead server confirms no deletion, and does not count as gone while a block needs it. So a block
 // whose conversion waits for that deletion would wait for ever. A server that dies during its drain
-// keeps that state. Should the server return, its report shows these shards as orphans. Reports
-// do not name append logs, so those keep their orders. One generation alone holds nothing up.
+// keeps that state. Should the server return, its report shows these shards as orphans. Older
+// builds report no append logs, so those keep their orders. One generation alone holds nothing up.
 std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
   const metadata::StateMachine& state = group_.state();
   if (state.settings().cluster_version < metadata::kGenerationsDeletedVersion) return std::nullopt;
