@@ -280,6 +280,7 @@ Task<> RequestService::take_snapshot(Pending pending) {
   };
   if (auto cut = co_await parts_.snapshot_taker.cut(wanted, create); !cut)
     committed = fail(std::move(cut).error());
+  if (committed) parts_.expiry.heard(pending->command);  // a hold may have delayed the entry
   finish(std::move(pending), std::move(committed));
 }
 

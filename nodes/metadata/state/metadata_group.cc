@@ -18,6 +18,24 @@ std::optional<Kind> answer_of_kind(const Committed& committed) {
   return kind != nullptr ? std::optional(*kind) : std::nullopt;
 }
 
+// `premise` may be null or empty.
+Task<Result<Committed>> execute_if_due(MetadataGroup& group, metadata::Command command,
+                                       const MetadataGroup::Premise* premise) {
+  if (auto readers = group.holds().in_the_way_of(command.operation); !readers.empty()) {
+    const Term asked_in = group.term();
+    co_await group.holds().wait_for(std::move(readers));
+    if (!group.leads(asked_in))
+      co_return fail(Code::kNotLeader, "this server leads the group no more");
+    // Commands that were held too may have gone first, such as the renewal of a lease.
+    if (premise != nullptr && *premise && !(*premise)())
+      co_return fail(Code::kPrecondition, "{} is not due any more",
+                     metadata::operation_name(command.operation));
+  }
+  CO_TRY_VOID(group.check_version(command));
+  command.wall = group.time();
+  co_return co_await group.host().propose(Buffer::take(proto::encode_command(command)));
+}
+
 }  // namespace
 
 std::optional<metadata::Unfinished> unfinished_in(const Committed& committed) {
@@ -51,14 +69,7 @@ Result<void> MetadataGroup::check_version(const metadata::Command& command) cons
 }
 
 Task<Result<Committed>> MetadataGroup::execute(metadata::Command command) {
-  if (auto readers = holds_.in_the_way_of(command.operation); !readers.empty()) {
-    const Term asked_in = term();
-    co_await holds_.wait_for(std::move(readers));
-    if (!leads(asked_in)) co_return fail(Code::kNotLeader, "this server leads the group no more");
-  }
-  CO_TRY_VOID(check_version(command));
-  command.wall = time();
-  co_return co_await host_.propose(Buffer::take(proto::encode_command(command)));
+  return execute_if_due(*this, std::move(command), nullptr);
 }
 
 void MetadataGroup::execute(std::string_view command, RaftHost::ProposalThen then) {
@@ -70,7 +81,7 @@ Task<Result<metadata::Reply>> MetadataGroup::propose(metadata::Operation operati
   metadata::Command command;
   command.operation = std::move(operation);
   const bool is_step = std::holds_alternative<metadata::StepGroup>(command.operation);
-  CO_TRY(committed, co_await execute(command));
+  CO_TRY(committed, co_await execute_if_due(*this, command, &premise));
   if (!is_step && unfinished_in(committed)) {
     CO_TRY(finished,
            co_await finisher_(std::move(command), std::move(committed), std::move(premise)));
