@@ -212,7 +212,11 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
     CO_TRY_VOID(co_await parts_.chunk_work.hear(request));
     known = parts_.group.state().cluster_map().find(node);
   }
-  if (known == nullptr || known->store.value != request.store())
+  const bool registered = known != nullptr && known->store.value == request.store();
+  // Both refusals below cost a report of all shards, so they must not rest on an old map.
+  if ((!registered || known->state == placement::NodeState::kGone) && !parts_.group.is_current())
+    co_return fail(Code::kUnavailable, "the leader is new and does not know all servers yet");
+  if (!registered)
     co_return fail(Code::kPrecondition, "node {} with this store is not registered", node);
   // A running server counts as gone after a long cut or a hung disk. The refusal makes the server
   // register again, and the registration brings it back.

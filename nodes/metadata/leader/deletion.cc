@@ -113,6 +113,7 @@ void Deletion::queue_new_garbage() {
   if (!swept_ && !garbage().waiting().empty() && MUTANT("M4001")) swept_ = BlockId();
   // Mutant M4002: a new leader knows only the garbage of its own term.
   if (swept_ && !garbage().waiting().empty() && MUTANT("M4002")) swept_.reset();
+  if (swept_ == BlockId()) changed_ = {};  // a whole pass begins
   for (auto budget = group_.budget(); swept_ || !changed_.empty(); budget.spend()) {
     // Mutant M4000: one turn reads all new garbage.
     if (!budget.left() && !MUTANT("M4000")) {

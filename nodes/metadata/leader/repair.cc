@@ -56,6 +56,8 @@ Task<> Repair::begin_term() {
   // A new leader may not have applied the last losses that the one before it recorded.
   while (in_term() && !co_await group_.host().read_barrier())
     co_await env_.sleep(options_.look_every);
+  // The first survey covers these blocks. After a restart they are all blocks of the log.
+  changed_ = {};
 }
 
 Task<> Repair::turn(Term) {
