@@ -164,19 +164,24 @@ Task<Result<void>> Appender::check_room() {
   const auto map = co_await parts_.session.query_for<placement::MapChanges>(metadata::MapQuery{});
   if (!map) co_return Result<void>();  // it says nothing of room
   full_.clear();
+  size_t live = 0;
   size_t primaries = 0;
   size_t replicas = 0;
   for (const placement::Node& node : map->value.nodes) {
     if (node.kind != placement::NodeKind::kChunk || node.state != placement::NodeState::kLive)
       continue;
+    ++live;
     if (has_room(node, limits::kBlockBytesMin)) ++replicas;
     if (has_room(node, wanted.primary_bytes))
       ++primaries;
     else if (full_.size() + 1 < limits::kShardsMax)
       full_.push_back(node.id);
   }
-  if (primaries > 0 && replicas >= wanted.replicas) co_return Result<void>();
-  co_return fail(no_space(wanted.primary_bytes, wanted.replicas - 1));
+  // A server that is down is not full. A file's next block may have fewer replicas than its last,
+  // and the leader says whether enough servers are live. A pack's block needs all of them.
+  const size_t needed = options_.anew ? wanted.replicas : std::min<size_t>(wanted.replicas, live);
+  if (needed == 0 || (primaries > 0 && replicas >= needed)) co_return Result<void>();
+  co_return fail(no_space(wanted.primary_bytes, needed - 1));
 }
 
 // Each block costs log entries, also one that takes nothing.

@@ -51,6 +51,20 @@ TEST_CASE("an append that no server has room for says so soon, and costs few log
   CHECK_LT(cluster.metadata.index - before, 30u);
 }
 
+// The block after the primary's death is placed before the leader misses that server.
+TEST_CASE("an append does not take a dead server for a full one") {
+  for (int victim = 1; victim <= 3; ++victim) {
+    CAPTURE(victim);
+    LocalCluster cluster({.chunks = 3, .policy = "rs-2-1"});
+    REQUIRE(cluster.run([&](Env&, Client& client) -> Task<> {
+      REQUIRE((co_await append_once(client, "/log")).has_value());
+      cluster.chunk(victim).crash();
+      const auto appended = co_await append_once(client, "/log");
+      CHECK_MESSAGE(appended.has_value(), appended.error().message);
+    }));
+  }
+}
+
 TEST_CASE("a log that is open already stops at the reserve of its disks") {
   LocalCluster cluster({.chunks = 3, .policy = "rep-3", .block_bytes = kBlock});
   int appended = 0;
