@@ -268,7 +268,8 @@ class Distributor {
   std::vector<KeyInterval> locks_of_settings() const {
     const SettingsRow& before = sources_.own().settings();
     const KeyInterval row = KeyInterval::of(key::settings());
-    if (before.settings.cluster_version < kAgingVersion) return {row};
+    // The upgrade to that version locks both keys, or the next change could overtake its outcome.
+    if (tables_.settings().settings.cluster_version < kAgingVersion) return {row};
     const KeyInterval tunables = KeyInterval::of(key::tunables());
     // Mutant M5705: every change of the settings stops all writes until its outcome.
     if (differ_in_rules(before, tables_.settings()) || MUTANT("M5705")) return {row, tunables};

@@ -112,6 +112,11 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
   // The id has the present term, so only its leader may use it. A deposed leader that tried again
   // would lock and unlock under the id of one of its successor's transactions.
   if (!group_.leads(running.transaction.id.term) && !MUTANT("M322")) co_return fail(deposed());
+  // After an upgrade a command may need fewer locks, and its earlier locks could stop all writes.
+  const auto version = [this] { return group_.state().settings().cluster_version; };
+  const auto is_outdated = [&] { return !plan.only_reads && plan.version != version(); };
+  if (is_outdated()) plan.wants.clear();
+  plan.version = version();
   // The transaction that won may have left nothing to ask for, as when it has lent new credit.
   if (!plan.only_reads && !plan.wants.empty() && !plan.attempt(running.transaction))
     plan.wants.clear();
@@ -124,6 +129,7 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
       CO_TRY_VOID(co_await group_.host().read_barrier());
     }
     if (!group_.leads(running.transaction.id.term)) co_return fail(deposed());
+    if (is_outdated()) co_return false;
     directory_.learn(group_.state().tables().group().slots);
     auto hindrance = plan.attempt(running.transaction);
     if (!hindrance) co_return true;

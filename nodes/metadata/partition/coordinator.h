@@ -58,6 +58,7 @@ class Coordinator {
     uint64_t export_id = 0;
     std::vector<metadata::Want> wants = {};  // of all tries so far
     bool only_reads = false;
+    uint32_t version = 0;  // the cluster version at which `wants` were found
   };
 
   // The log entry that a command's last attempt has made ready.
@@ -66,7 +67,7 @@ class Coordinator {
     std::vector<metadata::ReadSet> read_sets;
   };
 
-  // False: another transaction is in the way.
+  // False: another transaction is in the way, or the cluster was upgraded meanwhile.
   Task<Result<bool>> lock_all(Running& running, Plan& plan);
   Task<Result<bool>> lock(Running& running, Plan& plan, std::vector<metadata::Want> wants);
   Task<> lock_in(GroupId group, LockRequest request, Running& running, Result<bool>& locked);

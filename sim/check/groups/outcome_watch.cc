@@ -41,8 +41,10 @@ bool brings_outcome(const metadata::Command& command, const metadata::Transactio
 }
 
 // The coordinator may be lost now. The participant must then go on reading, and storing, too,
-// unless the meaning of operations changes.
+// unless the meaning of operations changes. Only the change's own lock is judged: a transaction
+// from before the upgrade to kAgingVersion may still hold the row of the settings.
 Result<> check_pending_settings(const metadata::Tables& participant,
+                                const metadata::TransactionId& transaction,
                                 const metadata::Operation& change) {
   if (metadata::read_alone(participant, [] {})) return fail(Code::kUnavailable, "every read");
   const bool only_tunes = std::holds_alternative<metadata::SetInlineBytes>(change) ||
@@ -51,8 +53,8 @@ Result<> check_pending_settings(const metadata::Tables& participant,
                           std::holds_alternative<metadata::SetStrategy>(change);
   if (!only_tunes || participant.settings().settings.cluster_version < metadata::kAgingVersion)
     return {};
-  for (const auto& [transaction, lock] : participant.locks())
-    if (lock.claim.exclusive.around(metadata::key::settings()) != nullptr)
+  for (const auto& [holder, lock] : participant.locks())
+    if (holder == transaction && lock.claim.exclusive.around(metadata::key::settings()) != nullptr)
       return fail(Code::kUnavailable, "every write");
   return {};
 }
@@ -70,7 +72,8 @@ void OutcomeWatch::follow(GroupId group, const metadata::Command& command) {
     const metadata::DecisionRow decision = *tables.decision(transaction);
     for (const metadata::Outcome& outcome : decision.outcomes) {
       decided(transaction, outcome);
-      if (const auto serves = check_pending_settings(tables_of_(outcome.group), command.operation);
+      if (const auto serves =
+              check_pending_settings(tables_of_(outcome.group), transaction, command.operation);
           !serves)
         violations_.add(
             Oracle::kLiveness, "if group {} were lost amid {}, group {} would refuse {}", group,

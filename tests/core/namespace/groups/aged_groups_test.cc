@@ -1,5 +1,6 @@
 // A change of the settings whose coordinator is lost, and trees that were large before a split.
 
+#include "core/namespace/execution.h"
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/store/tables.h"
 
@@ -21,7 +22,8 @@ class PendingSettings : public GroupsFixture {
       REQUIRE(ask(PutInline{.path = path}));
     }
     delays_outcomes = true;
-    REQUIRE(ask(change));
+    const Response changed = leader_operation(change) ? lead(kRootGroup, change) : ask(change);
+    REQUIRE(changed);
     REQUIRE_EQ(groups.at(upper_).tables().locks().size(), 1u);
   }
 
@@ -60,6 +62,22 @@ TEST_CASE("a pending change of the rules stops puts, but no read") {
     CHECK(fs->reads());
     CHECK(fs->waits(PutInline{.path = fs->path}));
   }
+}
+
+// Each outcome carries all shared settings, so the upgrade's late outcome would undo the change.
+TEST_CASE("no change of the settings overtakes a pending upgrade") {
+  PendingSettings fs(SetClusterVersion{kAgingVersion}, kAgingVersion - 1);
+  const auto& [upper, state] = *fs.groups.rbegin();
+  const Transaction next{.id = {kRootGroup, Term(2), 1}, .index = {}};
+  const auto missing =
+      rehearse(fs.groups.at(kRootGroup), fs.request_to(kRootGroup, SetInlineBytes{1}), next);
+  REQUIRE(missing);
+  const Response response =
+      fs.step(upper, LockRows{.transaction = next.id,
+                              .slots = state.tables().group().slots,
+                              .claim = plan_claim(state.tables(), missing->wants, {})});
+  REQUIRE(response);
+  CHECK(*response == Reply(Unfinished{.locked = true}));
 }
 
 class GrownBucket : public GroupsFixture {
