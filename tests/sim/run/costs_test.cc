@@ -11,6 +11,7 @@
 #include "sim/run/runner/costs/mount_work.h"
 #include "sim/run/runner/costs/request_run.h"
 #include "sim/run/runner/drills/backlog_drill.h"
+#include "sim/run/runner/drills/drill.h"
 
 #include "tests/sanitizer.h"
 
@@ -93,6 +94,13 @@ TEST_CASE("background work keeps its ceilings at N and 10 N" * doctest::skip(kSa
     for (const Violation& violation : costs.violations) FAIL_CHECK(describe(violation));
     REQUIRE_EQ(costs.phases.size(), 9);
     CHECK_GT(costs.phases.back().rows, blocks);  // a blind meter would pass every ceiling
+  }
+}
+
+TEST_CASE("a restarted leader makes no needless pass over its blocks" * doctest::skip(kSanitized)) {
+  for (const uint64_t seed : {801034U, 801663U}) {
+    const RunResult result = run_backlog_drill(seed, {});
+    for (const Violation& violation : result.violations) FAIL_CHECK(describe(violation));
   }
 }
 
