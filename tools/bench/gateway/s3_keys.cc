@@ -79,7 +79,9 @@ Result<void> delete_objects(S3Connection& connection, const std::string& bucket,
   request.body = Buffer::take(std::move(xml));
   TRY(answer, well_answered(connection.ask(request), bucket));
   if (const uint64_t deleted = count_elements(answer.body, "<Deleted>"); deleted != keys.size())
-    return fail(Code::kCorrupt, "{} of {} keys were deleted", deleted, keys.size());
+    return fail(Code::kCorrupt, "{} of {} keys were deleted; the first error is {}: {}", deleted,
+                keys.size(), text_after_tag(answer.body, "<Code>"),
+                text_after_tag(answer.body, "<Message>"));
   return {};
 }
 
