@@ -43,6 +43,11 @@ proto::GroupRequest step_request(const metadata::GroupStep& step) {
   return request;
 }
 
+bool have_common_want(const std::vector<Want>& some, const std::vector<Want>& others) {
+  const auto is_same = [](const Want& a, const Want& b) { return a.fields() == b.fields(); };
+  return std::ranges::find_first_of(some, others, is_same) != some.end();
+}
+
 // A group that knows of no quota reads no directory's quota, and so would grow past the lock on a
 // new quota. The locks of the directory's sum stop that. Later versions take them for the credits.
 void hold_growth(const metadata::StateMachine& view, const metadata::Operation& operation) {
@@ -81,7 +86,7 @@ class Coordinator::Running {
 };
 
 Coordinator::Coordinator(Env& env, MetadataGroup& group, GroupDirectory& directory)
-    : env_(env), group_(group), directory_(directory) {
+    : env_(env), group_(group), directory_(directory), retries_(env, directory) {
   group_.set_finisher(
       [this](metadata::Command command, Committed tried, MetadataGroup::Premise premise) {
         return finish_for_leader(std::move(command), std::move(tried), std::move(premise));
@@ -117,9 +122,9 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
   const auto is_outdated = [&] { return !plan.only_reads && plan.version != version(); };
   if (is_outdated()) plan.wants.clear();
   plan.version = version();
-  // The transaction that won may have left nothing to ask for, as when it has lent new credit.
-  if (!plan.only_reads && !plan.wants.empty() && !plan.attempt(running.transaction))
-    plan.wants.clear();
+  if (!plan.only_reads && !plan.wants.empty()) {
+    if (!co_await review_wants(running, plan) || is_outdated()) co_return false;
+  }
   std::vector<Want> wants = plan.wants;
   std::optional<Instant> patience;
   for (int round = 0; round < kRoundsMax; ++round) {
@@ -144,24 +149,48 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
     }
     if (plan.wants.size() + wants.size() <= kWantsKeptMax)
       plan.wants.insert(plan.wants.end(), wants.begin(), wants.end());
+    if (plan.place != nullptr && plan.place->must_wait(wants)) co_return false;
     widen(plan.reach, round);
     if (round == kRoundsOfRowLocks && plan.only_reads) plan.reach.whole = true;
   }
   co_return fail(too_many_rounds());
 }
 
+// Before a retry locks anything. The transaction that won may have made the wants needless, as when
+// it has lent new credit. That shows only after its outcome has arrived. False: it has not.
+Task<bool> Coordinator::review_wants(Running& running, Plan& plan) {
+  const Instant patience = group_.end_of_patience();
+  while (const auto hindrance = plan.attempt(running.transaction)) {
+    if (!hindrance->locked) {
+      if (have_common_want(hindrance->wants, plan.wants)) co_return true;
+      break;
+    }
+    const MetadataGroup::Waiter waiter(group_);
+    if (!co_await group_.stepped().wait_until(patience)) co_return false;
+    if (!group_.leads(running.transaction.id.term)) co_return false;
+  }
+  plan.wants.clear();
+  plan.place->leave();
+  co_return true;
+}
+
 // A group that is missed goes first and alone, so that no rows are locked while it fails to answer.
+// A retry then asks its lowest group alone. Rivals meet there, instead of each winning some groups.
 Task<Result<bool>> Coordinator::lock(Running& running, Plan& plan, std::vector<Want> wants) {
   auto by_group = wants_by_group(directory_, group_.id(), wants);
   Result<bool> locked = true;
-  for (const bool only_missed : {true, false}) {
+  const bool is_retry = plan.place != nullptr && plan.place->has_joined();
+  enum class Stage : uint8_t { kMissed, kLowest, kRest };
+  for (const Stage stage : {Stage::kMissed, Stage::kLowest, Stage::kRest}) {
+    if (stage == Stage::kLowest && !is_retry) continue;
     co_await nursery(env_, [&](Nursery& rounds) {
       for (auto& [group, own] : by_group) {
-        if (own.empty() || (only_missed && !directory_.is_missed(group))) continue;
+        if (own.empty() || (stage == Stage::kMissed && !directory_.is_missed(group))) continue;
         running.asked.insert(group);
         rounds.spawn(lock_in(
             group, {running.transaction.id, std::exchange(own, {}), plan.reach, plan.export_id},
             running, locked));
+        if (stage == Stage::kLowest) break;
       }
       return rounds.join();
     });
@@ -281,7 +310,9 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
     command->wall = group_.time();
     return metadata::rehearse(group_.state(), *command, transaction, &decision.read_sets);
   };
-  Plan plan{attempt, {.rows = kStepEntriesMax, .blocks = true}};
+  RetryQueue::Place place(retries_);
+  Plan plan{
+      .attempt = attempt, .reach = {.rows = kStepEntriesMax, .blocks = true}, .place = &place};
   const Instant begun = env_.now();
   for (int tries = 0;; ++tries) {
     // While all commands are held, no transaction begins. This operation names no path.
@@ -289,7 +320,8 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
       co_await group_.holds().wait_for(std::move(readers));
     CO_TRY(committed, co_await try_command(plan, decision, tried_at));
     if (committed) co_return *std::move(committed);
-    if (!co_await pause(begun, tries))
+    place.join(plan.wants);
+    if (!co_await pause(begun, tries) || !co_await place.wait_for_turn(begun + kConflictsPatience))
       co_return fail(directory_.locked_out(group_.state().tables()));
   }
 }

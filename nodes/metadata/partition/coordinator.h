@@ -11,6 +11,7 @@
 
 #include "core/namespace/partition/read_set.h"
 #include "nodes/metadata/partition/participant.h"
+#include "nodes/metadata/partition/retry_queue.h"
 #include "nodes/metadata/state/metadata_group.h"
 
 namespace dogfs::nodes {
@@ -58,7 +59,8 @@ class Coordinator {
     uint64_t export_id = 0;
     std::vector<metadata::Want> wants = {};  // of all tries so far
     bool only_reads = false;
-    uint32_t version = 0;  // the cluster version at which `wants` were found
+    uint32_t version = 0;                // the cluster version at which `wants` were found
+    RetryQueue::Place* place = nullptr;  // of a command
   };
 
   // The log entry that a command's last attempt has made ready.
@@ -69,6 +71,7 @@ class Coordinator {
 
   // False: another transaction is in the way, or the cluster was upgraded meanwhile.
   Task<Result<bool>> lock_all(Running& running, Plan& plan);
+  Task<bool> review_wants(Running& running, Plan& plan);
   Task<Result<bool>> lock(Running& running, Plan& plan, std::vector<metadata::Want> wants);
   Task<> lock_in(GroupId group, LockRequest request, Running& running, Result<bool>& locked);
   Task<Result<void>> lock_for_reading(Plan plan, std::vector<GroupId>* participants);
@@ -93,6 +96,7 @@ class Coordinator {
   std::set<metadata::TransactionId> running_;
   std::set<metadata::TransactionId> installing_;
   std::set<metadata::TransactionId> refused_;
+  RetryQueue retries_;
 };
 
 }  // namespace dogfs::nodes

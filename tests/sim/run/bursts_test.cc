@@ -1,0 +1,114 @@
+// Many requests in all groups need the same transaction at once.
+#include <chrono>
+#include <cstdint>
+
+#include "nodes/client/admin/group_steps.h"
+#include "sim/run/runner/costs/cost_meter.h"
+#include "sim/run/runner/costs/everyday_work.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/workloads/objects/object_calls.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::sim::bursts {
+namespace {
+
+using Finished = Task<Result<void>>;
+
+constexpr uint32_t kGroups = 16;
+constexpr uint32_t kRequests = 400;
+constexpr Duration kServedWithin = 2s;
+constexpr uint64_t kEntriesMax = 7000;  // in the logs of all groups
+
+struct Burst {
+  Finished (*prepare)(Workbench);
+  EverydayOperation::Run request;
+  uint32_t requests = kRequests;
+};
+
+metadata::ObjectName name_of(uint32_t number) { return {{"flat"}, fmt::format("key-{}", number)}; }
+
+Finished put_key(Workbench bench, uint32_t number) {
+  CO_TRY_VOID(co_await put_object(bench.client, {.name = name_of(number)}));
+  co_return Result<void>();
+}
+
+Finished delete_key(Workbench bench, uint32_t number) {
+  CO_TRY_VOID(
+      co_await change_object(bench.client, metadata::DeleteObject{.name = name_of(number)}));
+  co_return Result<void>();
+}
+
+Finished create_bucket(Workbench bench, uint32_t number) {
+  const metadata::CreateBucket bucket{fmt::format("new-{}", number), {}};
+  CO_TRY_VOID(co_await change_object(bench.client, bucket));
+  co_return Result<void>();
+}
+
+Finished make_below_new_top(Workbench bench, uint32_t number) {
+  CO_TRY_VOID(co_await bench.client.make_directory(fmt::format("/top/{}", number), true, {}));
+  co_return Result<void>();
+}
+
+Finished fill_and_turn_trash_on(Workbench bench) {
+  CO_TRY_VOID(co_await repeat(bench, put_key, {.times = kRequests, .at_once = 50}));
+  CO_TRY_VOID(co_await bench.client.set_trash(86'400));
+  co_return Result<void>();
+}
+
+Finished set_tight_quota(Workbench bench) {
+  CO_TRY_VOID(co_await bench.client.set_quota("/flat", {1 << 20, kRequests}));
+  co_return Result<void>();
+}
+
+Finished split_and_send(Desk desk, Burst burst, const CostMeter& meter) {
+  nodes::GroupsChange change;
+  change.action = nodes::GroupsChange::Action::kSplit;
+  change.into = kGroups;
+  CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
+  CO_TRY_VOID(
+      co_await nodes::wait_for_groups(desk.env, desk.admin, 300s, nodes::groups_are_settled));
+  co_await desk.env.sleep(15s);  // until the leaders are spread
+  CO_TRY_VOID(co_await change_object(desk.client, metadata::CreateBucket{"flat", {}}));
+  const Workbench bench{desk.env, desk.client, 1};
+  if (burst.prepare != nullptr) CO_TRY_VOID(co_await burst.prepare(bench));
+
+  const Instant begun = desk.env.now();
+  const uint64_t entries_before = meter.counts().entries;
+  auto sent =
+      co_await repeat(bench, burst.request, {.times = burst.requests, .at_once = burst.requests});
+  CHECK_LE((desk.env.now() - begun) / 1ms, kServedWithin / 1ms);
+  CHECK_LE(meter.counts().entries - entries_before, kEntriesMax);
+  co_return sent;
+}
+
+void expect_served(const Burst& burst) {
+  const RunOptions options;
+  CostMeter meter;
+  DrillStage stage(1, {.chunk = 3, .policy = "rep-3"}, true, options);
+  meter.attach(stage.cluster(), stage.watch());
+  stage.cluster().start();
+  stage.world().run_for(5s);
+  stage.demand(Oracle::kLiveness, "sends a burst",
+               [&](Desk desk) { return split_and_send(desk, burst, meter); });
+  for (const Violation& violation : stage.violations().kept()) FAIL_CHECK(describe(violation));
+}
+
+TEST_CASE("a burst of deletions makes the trash") {
+  expect_served({.prepare = fill_and_turn_trash_on, .request = delete_key});
+}
+
+TEST_CASE("a burst of puts uses up a quota") {
+  expect_served({.prepare = set_tight_quota, .request = put_key});
+}
+
+TEST_CASE("a burst of new directories makes their parent in the root") {
+  expect_served({.prepare = nullptr, .request = make_below_new_top});
+}
+
+TEST_CASE("a burst of new buckets is served") {
+  expect_served({.prepare = nullptr, .request = create_bucket, .requests = 64});
+}
+
+}  // namespace
+}  // namespace dogfs::sim::bursts
