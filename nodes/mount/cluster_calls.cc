@@ -135,8 +135,8 @@ Task<Attempt<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
     std::ignore = co_await inspect(directory);  // else the next request is stale again
   } else if (tries_ticket && found->status.links > 0) {
     // It has lost the name that it was seen by, and still has that of its ticket.
+    parts_.inodes.find_at(*inode, nullptr, inode->name);
     inode->own_path = query.inode.opening.path;
-    inode->parent = nullptr;
   }
   inode->removed = found->status.links == 0;
   co_return *std::move(found);

@@ -194,7 +194,8 @@ Task<Outcome<Entry>> FileSystem::link(Caller caller, NodeNumber node, NodeNumber
   if (!linked && linked.error() == ENOENT) co_return refuse(ESTALE);
   const Instant asked = parts_.env.now();
   CO_TRY(made, std::move(linked));
-  InodeTable::place(*inode, parent, name);
+  // The kernel keeps the earlier name, which an open no longer checks.
+  parts_.inodes.find_at(*inode, parent, name);
   parts_.inodes.outdate(*inode);
   parts_.inodes.accept(*inode, std::move(made.status), parts_.inodes.now());
   note_name_change(parent, made.time, 0);
@@ -240,6 +241,8 @@ Task<Outcome<>> FileSystem::rename(Caller caller, NodeNumber directory, std::str
     note_unlinked(moved->replaced,
                   is_directory || !replaced->status || replaced->status->links <= 1);
   if (const InodePointer inode = parts_.inodes.find(moved->status.file.file)) {
+    // Another client may have moved it to the source, from a name that the kernel still has.
+    parts_.inodes.find_at(*inode, from, std::move(name));
     InodeTable::place(*inode, to, std::move(to_name));
     parts_.inodes.outdate(*inode);
   }
