@@ -1,5 +1,6 @@
 #include "sim/check/history_search.h"
 
+#include <algorithm>
 #include <limits>
 #include <map>
 #include <memory>
@@ -8,9 +9,12 @@
 #include <string>
 #include <tuple>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "core/base/digest.h"
+#include "core/namespace/api/cluster_version.h"
+#include "sim/check/command_origin.h"
 #include "sim/check/linearization_search.h"
 #include "sim/check/tree_model.h"
 
@@ -51,14 +55,13 @@ class Stable {
     for (const Operation& operation : operations) note(operation);
   }
 
+  // A directory cannot be there from the start unless all directories above it are.
   bool holds(const std::string& path) const {
-    const auto made = made_.find(path);
-    if (made == made_.end()) return false;
-    const auto used = used_.find(path);
-    if (used != used_.end() && used->second < made->second) return false;
-    for (const std::string& prefix : prefixes(path))
-      if (movable_.contains(prefix)) return false;
-    return true;
+    return made_.contains(path) && std::ranges::all_of(prefixes(path), [&](const auto& prefix) {
+             const auto used = used_.find(prefix);
+             return !movable_.contains(prefix) &&
+                    (used == used_.end() || used->second >= made_.at(prefix));
+           });
   }
   // The shortest path on the way that is not stable; the path itself if all are.
   std::string unit_of(const std::string& path) const {
@@ -186,13 +189,17 @@ class TreeSpecification {
   }
 
  private:
+  uint32_t cluster_version(const Operation& asked) const {
+    return options_.cluster_version ? options_.cluster_version(asked) : UINT32_MAX;
+  }
   TreeModel::Moved moved_for(const Operation& join) const {
-    if (!options_.inline_files_move) return TreeModel::Moved::kNone;
+    if (!options_.inline_files_move || cluster_version(join) < metadata::kAgingVersion)
+      return TreeModel::Moved::kNone;
     return TreeModel::moved_by_answer(join.outcome == Outcome::kRefused ? std::optional(join.code)
                                                                         : std::nullopt);
   }
   Result<> change(TreeModel& tree, const Operation& asked) const {
-    if (options_.cluster_version) tree.set_cluster_version(options_.cluster_version(asked));
+    tree.set_cluster_version(cluster_version(asked));
     switch (asked.act) {
       case Act::kMakeDirectory: return tree.make_directory(asked.path, asked.parents);
       case Act::kRename: return tree.rename(asked.path, asked.to);
@@ -368,6 +375,25 @@ class Search {
 };
 
 }  // namespace
+
+void take_settings_from_log(const std::vector<CommittedCommand>& commands, SearchOptions& options) {
+  std::map<RequestName, uint32_t> versions;  // a repeated request keeps its first answer
+  for (const CommittedCommand& committed : commands) {
+    const metadata::Command& command = committed.command;
+    if (changes_the_tree(command.operation))
+      versions.try_emplace({command.client, command.request}, committed.cluster_version);
+    const auto* resize = std::get_if<metadata::SetInlineBytes>(&command.operation);
+    if (resize != nullptr && committed.response)
+      options.inline_bytes = std::max<uint64_t>(options.inline_bytes, resize->bytes);
+  }
+  options.cluster_version = [versions = std::move(versions)](const Operation& change) {
+    uint32_t version = UINT32_MAX;
+    for (const RequestName& request : change.requests)
+      if (const auto found = versions.find(request); found != versions.end())
+        version = found->second;
+    return version;
+  };
+}
 
 SearchCounts search_history(const History& history, const std::vector<LogIndex>& hints,
                             const SearchOptions& options, Violations& violations) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "sim/check/history.h"
+#include "sim/check/linearizability.h"
 #include "sim/check/violation.h"
 
 namespace dogfs::sim {
@@ -35,9 +36,13 @@ struct SearchOptions {
   uint64_t steps_max = kSearchStepsMax;
   std::function<bool(const Operation&)> lies_inline = {};
   std::function<uint32_t(const Operation&)> cluster_version = {};  // by default the newest
-  bool inline_files_move = false;  // the rewriter may put them into blocks at any time
+  bool inline_files_move = false;  // the rewriter may put them into blocks from kAgingVersion on
 };
 SearchCounts search_history(const History& history, const std::vector<LogIndex>& hints,
                             const SearchOptions& options, Violations& violations);
+
+// Sets what no history shows: the cluster version at which each change was done or refused, and
+// the largest inline size that an operator has set.
+void take_settings_from_log(const std::vector<CommittedCommand>& commands, SearchOptions& options);
 
 }  // namespace dogfs::sim

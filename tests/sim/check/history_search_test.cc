@@ -1,5 +1,7 @@
 #include "sim/check/history_search.h"
 
+#include "core/namespace/api/cluster_version.h"
+
 #include "tests/sim/check/forged_history.h"
 
 #include "tests/doctest.h"
@@ -120,6 +122,19 @@ TEST_CASE("paths that nothing joins are judged apart, below directories that sta
   const SearchCounts counts = search_history(forged.history, {}, {}, violations);
   CHECK(violations.empty());
   CHECK_EQ(counts.parts, 7);  // the two that stay, f0 with f1, f2 to f5
+}
+
+TEST_CASE("a directory that was missing at first is not made early by one below it") {
+  Forged forged;
+  make_stable(forged);
+  forged.refused(forged.begin({.act = Act::kStat, .path = "/d0/a"}), Code::kNotFound, 1);
+  forged.done(forged.begin({.act = Act::kList, .path = "/d0"}), 1).names = {"s"};
+  Operation make{.act = Act::kMakeDirectory, .path = "/d0/a/b"};
+  make.parents = true;
+  forged.done(forged.begin(make), 2);
+  CHECK_EQ(breaches(forged), 0);
+  forged.refused(forged.begin({.act = Act::kStat, .path = "/d0/a/b"}), Code::kNotFound, 2);
+  CHECK_EQ(breaches(forged), 1);
 }
 
 TEST_CASE("a listing counts in every part that it shows") {
@@ -249,6 +264,37 @@ TEST_CASE("small files and large ones do not join, and are told apart by the len
           std::optional(Code::kTooLarge)})
       CHECK_EQ(join(inline_bytes, told), told == code);
   }
+}
+
+TEST_CASE("small files that were joined at a version without rewrites stay inline") {
+  Forged forged;
+  for (const char* path : {"/a", "/b", "/c"}) forged.put_made(path, 30, 1, 1);
+  forged.concatenate("/a", {"/b"}, 2);
+  Operation join{.act = Act::kConcatenate, .path = "/a"};
+  join.sources = {"/c"};
+  forged.refused(forged.begin(join), Code::kTooLarge, 3);
+  SearchOptions options{.inline_bytes = 64, .inline_files_move = true};
+  options.cluster_version = [](const Operation&) { return metadata::kAgingVersion - 1; };
+  Violations violations;
+  search_history(forged.history, {}, options, violations);
+  CHECK(violations.empty());
+}
+
+TEST_CASE("the log gives the version of a refusal's first answer, and the largest inline size") {
+  Forged forged;
+  forged.commit(1, metadata::SetInlineBytes{.bytes = 512});
+  forged.commit(2, metadata::SetInlineBytes{.bytes = 0});
+  for (const uint32_t position : {3U, 4U}) {
+    forged.commit(position, metadata::Concatenate{.path = "/a", .sources = {"/b"}},
+                  metadata::Response(fail(Code::kNoSpace, "a quota is full")), 3);
+    forged.log.back().cluster_version = 10 + position;
+  }
+  SearchOptions options{.inline_bytes = 64};
+  take_settings_from_log(forged.log, options);
+  Operation join{.act = Act::kConcatenate, .path = "/a"};
+  join.requests = {{ClientId(1), RequestId(3)}};
+  CHECK_EQ(options.cluster_version(join), 13);
+  CHECK_EQ(options.inline_bytes, 512);
 }
 
 TEST_CASE("a quota is judged without a log, also one that stays unknown") {

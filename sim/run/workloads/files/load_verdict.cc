@@ -105,13 +105,7 @@ void Load::judge_history(const History& history, const RunEvidence& evidence) {
           violations, lost_at);
     check_bytes(history, logged.made, violations);
     positions = positions_in_log(history, *commands);
-    search.cluster_version = [&, commands](const Operation& change) {
-      const LogIndex position =
-          positions.at(static_cast<size_t>(&change - history.operations().data()));
-      const auto found =
-          std::ranges::lower_bound(*commands, position, {}, &CommittedCommand::position);
-      return found == commands->end() ? UINT32_MAX : found->cluster_version;
-    };
+    take_settings_from_log(*commands, search);
     if (scenario_.inline_every > 0s)
       search.lies_inline = inline_puts(history, positions, *commands);
   }
