@@ -1,6 +1,7 @@
 #include "nodes/metadata/group_balancer.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/base/mutation.h"
 #include "core/base/words.h"
@@ -32,6 +33,17 @@ const GroupLayout::Group* find_group(const GroupLayout& layout, uint32_t id) {
 
 std::unexpected<Error> no_such_group(uint32_t id) {
   return fail(Code::kNotFound, "there is no metadata group {}; see: dogfs admin groups", id);
+}
+
+// Whether too few of the group's servers run for an election. Unknown voters may be any servers.
+bool lacks_electors(const GroupLayout::Group& group, const GroupLayout& layout,
+                    const raft::Core& root) {
+  const auto runs = [&](const raft::Member& voter) {
+    const auto server = std::ranges::find(layout.servers, voter.node, &raft::Member::node);
+    return server != layout.servers.end() && !root.is_silent(*server);
+  };
+  if (group.voters.empty()) return !std::ranges::all_of(layout.servers, runs);
+  return std::ranges::count_if(group.voters, runs) <= std::ssize(group.voters) / 2;
 }
 
 }  // namespace
@@ -196,6 +208,10 @@ Task<Result<void>> GroupBalancer::split(Slot at) {
   request.set_status(true);
   const auto leads = co_await directory_.ask(child, std::move(request), kGroupChangeLimit);
   if (!leads) co_return fail(Code::kUnavailable, "group {} has no leader yet", child);
+  // After a long first election the group counts as missed, and no survey would ask it.
+  proto::GroupStatus status;
+  CO_TRY_VOID(rpc::parse(*leads, status));
+  directory_.note(status);
   co_return Result<void>();
 }
 
@@ -295,8 +311,12 @@ Task<Result<void>> GroupBalancer::move_as_asked(Request request, Reply& reply) {
         Code::kPrecondition,
         "group 0 is on all metadata servers; change them with: dogfs admin add, or remove");
   GroupMove wanted{GroupId(request.group()), {}};
-  if (const auto heard = directory_.check_not_missed(wanted.group); !heard)
+  // A refusal is final only if servers are down. During an election the client asks again.
+  const raft::Core& core = root_.group.host().core();
+  const auto heard = directory_.check_not_missed(wanted.group);
+  if (!heard && lacks_electors(*group, now, core))
     co_return fail(Code::kPrecondition, "{}", heard.error().message);
+  if (!heard) co_return heard;
   for (const std::string& text : request.servers()) {
     const auto server = std::ranges::find_if(now.servers, [&](const raft::Member& member) {
       return names({member}) == text || fmt::to_string(member.node.value) == text;
@@ -307,8 +327,8 @@ Task<Result<void>> GroupBalancer::move_as_asked(Request request, Reply& reply) {
     if (std::ranges::count(wanted.voters, *server) > 0)
       co_return fail(Code::kInvalid, "{} is named twice", names({*server}));
     if (now.silent.contains(server->node) && std::ranges::count(group->voters, *server) == 0)
-      co_return fail(Code::kPrecondition, "{} does not answer; start it, or choose another server",
-                     names({*server}));
+      co_return fail(core.is_silent(*server) ? Code::kPrecondition : Code::kUnavailable,
+                     "{} does not answer; start it, or choose another server", names({*server}));
     wanted.voters.push_back(*server);
   }
   const size_t least = std::min(kGroupVoters, now.servers.size());

@@ -1,0 +1,50 @@
+// An operator moves a group that has no leader.
+#include <cstdint>
+
+#include "nodes/client/admin/group_steps.h"
+
+#include "tests/nodes/metadata/group_stage.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::nodes {
+namespace {
+
+Task<> move_without_leader(Stage& stage) {
+  Env& env = *stage.env;
+  GroupAdmin& admin = *stage.admin;
+  stage.start(4);
+  stage.start(5);
+  const GroupView root = co_await stage.settled({1, 2, 3, 4, 5});
+  const GroupsChange split{.action = GroupsChange::Action::kSplit, .into = 2};
+  REQUIRE((co_await split_groups(env, admin, split, [](const auto&) {})).has_value());
+  GroupsChange move{.action = GroupsChange::Action::kMove, .group = GroupId(32768)};
+  for (uint32_t number = 1; move.servers.size() < 3; ++number)
+    if (number != root.leader.value) move.servers.push_back(name_of(number));
+  REQUIRE((co_await change_groups_patiently(env, admin, move)).has_value());
+  co_await env.sleep(5s);
+
+  for (const bool has_majority : {true, false}) {
+    const auto view = co_await admin.change_groups({});
+    REQUIRE(view.has_value());
+    stage.world.host(view->groups.back().leader_name()).power_off();
+    const auto moved = co_await change_groups_patiently(env, admin, move);
+    CHECK_EQ(moved.has_value(), has_majority);
+    if (moved) continue;
+    CHECK_EQ(moved.error().code, Code::kPrecondition);
+    co_return;
+  }
+}
+
+TEST_CASE("a move waits for its group's election, and is refused only without a majority") {
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
+    CAPTURE(seed);
+    // An election outlasts the question for the status of a group.
+    Stage(seed, nullptr, [](RaftServerOptions& options) {
+      options.tick = 100ms;
+    }).play(move_without_leader);
+  }
+}
+
+}  // namespace
+}  // namespace dogfs::nodes
