@@ -95,7 +95,10 @@ bool Core::is_short_of_space(const Member& member) const {
 
 bool Core::has_room() const {
   const auto& voters = configuration();
-  const auto is_short = [&](const Member& voter) { return is_short_of_space(voter); };
+  // A silent follower may have had space again for a long time.
+  const auto is_short = [&](const Member& voter) {
+    return is_short_of_space(voter) && (same_member(voter, options_.self) || !is_silent(voter));
+  };
   if (std::ranges::none_of(voters.members(), is_short)) return true;
   return is_quorum(voters,
                    [&](const Member& voter) { return !is_short(voter) && !is_silent(voter); });

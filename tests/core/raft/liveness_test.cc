@@ -184,6 +184,34 @@ TEST_CASE("a group may grow while a quorum of voters is heard and has space") {
   CHECK_FALSE(has_room({0}, {1, 2}));
 }
 
+TEST_CASE("a leader that loses its quorum does not blame the full disk of a silent member") {
+  // The other follower goes at each tick between two checks of the quorum.
+  for (int ticks = 20; ticks < 25; ++ticks) {
+    Options options;
+    options.election_ticks = 5;
+    Cluster cluster(options, {.voters = 3}, 1);
+    const auto tick = [&](int times) {
+      for (int i = 0; i < times; ++i) {
+        for (const auto& [node, server] : cluster.servers())
+          if (server.core) cluster.step(node, Tick{});
+        cluster.settle();
+      }
+    };
+    tick(50);
+    const NodeId leader = cluster.leader();
+    const NodeId full(leader.value % 3 + 1);
+    cluster.step(full, ReportSpace{.is_short = true});
+    tick(2);
+    cluster.crash(full);
+    tick(ticks);
+    cluster.crash(NodeId(full.value % 3 + 1));
+    for (int i = 0; i < 10; ++i) {
+      tick(1);
+      CHECK(cluster.server(leader).core->has_room());
+    }
+  }
+}
+
 TEST_CASE("a group may grow again when a disk has space again") {
   Options options;
   Cluster cluster(options, {.voters = 1}, 1);
