@@ -57,6 +57,12 @@ bool leads_at_rest(const RaftHost* host) {
   return host->leading() && !host->core().configuration().joint();
 }
 
+bool has_voter_to_probe(const RaftHost* host) {
+  std::set<NodeId> heard;
+  if (leads_at_rest(host)) add_heard_voters(*host, heard);
+  return heard.size() > 1;
+}
+
 }  // namespace
 
 Task<> LeaderPace::run() {
@@ -75,6 +81,8 @@ Task<> LeaderPace::run() {
     // Mutant M451: a slow leader keeps leading. So does M30's, whose disk hangs.
     if (!suspect || MUTANT("M451") || MUTANT("M30")) continue;
     std::erase_if(hosts, [](const RaftHost* host) { return !host->started(); });
+    // Links that have just become slow are silent for a round trip. That is no reason to pause.
+    if (std::ranges::none_of(hosts, has_voter_to_probe)) continue;
     std::map<GroupId, Heir> heirs = co_await find_heirs(hosts);
     for (int round = 1; round < kProbeRounds && !heirs.empty(); ++round) {
       co_await env_.sleep(kBetweenProbeRounds);
