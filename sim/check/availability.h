@@ -25,7 +25,7 @@ struct Disturbance {
   bool by_hand = false;
   // From now on a metadata server's links fail at random: leadership may move at any time.
   bool flaky = false;
-  // The leader's disk is so slow that a write may seem to hang: one later election is allowed.
+  // The leader's disk, links or processor make it give way: one later election is allowed.
   bool leader_crawls = false;
 };
 

@@ -33,11 +33,22 @@ bool impairs(FaultKind kind) {
 
 bool goes_down(FaultKind kind) { return kind == FaultKind::kKill || kind == FaultKind::kPowerLoss; }
 
+// A leader gives way for these, but notices them only when its group has work.
+bool makes_crawl(const Fault& fault, Host& host) {
+  if (fault.kind == FaultKind::kDiskSlow)
+    return static_cast<int64_t>(fault.amount) * host.disk_model().timing().sync >= kCrawlingSync;
+  if (fault.kind == FaultKind::kClog) return fault.peer.empty() || fault.peer.starts_with("meta");
+  return fault.kind == FaultKind::kDiskStall || fault.kind == FaultKind::kSlowProcessor;
+}
+
 // Where a metadata server keeps its write-ahead log.
 constexpr std::string_view kLogSegments = "wal/wal-";
 
 // Within which a server has filled its reserve again and its leader knows.
 constexpr Duration kSpaceIsNoticed = 5s;
+// Within which a server that nothing holds up has filled its reserve.
+constexpr Duration kReserveIsRefilled = 1s;
+constexpr Duration kLookAtRefill = 100ms;
 
 // How long a machine that is to go down at a disk operation is waited for.
 constexpr Duration kTrapPatience = 8s;
@@ -186,9 +197,7 @@ void Injector::inject_into(const Fault& fault, Host& host, std::optional<FaultSt
   if (fault.victim == kDrainingServer) add(injected_, name + "_in_disk_drain", 1);
   if (fault.victim == "metadata:relay") add(injected_, "faults_of_relays", 1);
   if (fault.victim == kWritingMount) add(injected_, "faults_in_locked_writes", 1);
-  const bool crawls =
-      fault.kind == FaultKind::kDiskSlow &&
-      static_cast<int64_t>(fault.amount) * host.disk_model().timing().sync >= kCrawlingSync;
+  const bool crawls = makes_crawl(fault, host);
   active_.emplace(number,
                   Active{&host, fault.kind, impairs(fault.kind) && !small, std::move(end), crawls});
   if (has(cluster_.metadata(), host)) note_disturbance();
@@ -611,9 +620,10 @@ Injector::End Injector::begin_disk(const Fault& fault, Host& host) {
     if (!has(cluster_.metadata(), host))
       return [&image, capacity] { image.set_capacity(capacity); };
     full_.push_back({world_.now(), kNever});
-    return [this, &image, capacity, at = full_.size() - 1] {
+    return [this, &host, &image, capacity, at = full_.size() - 1] {
       image.set_capacity(capacity);
       full_[at].second = world_.now();
+      await_refill(host, at);
     };
   }
   model.stall_until(kNever);
@@ -653,6 +663,15 @@ void Injector::spoil(const Fault& fault, Host& host) {
   // What cannot be read is never taken for a torn write: such a metadata server has to heal.
   if (!metadata || fault.kind != FaultKind::kSectorErrors) cluster_.give_up(host);
   world_.trace().act(host.name(), "has {} spoiled sectors: {}", spoiled, fault_name(fault.kind));
+}
+
+// A server cannot find the new space while it is paused or its disk hangs.
+void Injector::await_refill(const Host& host, size_t period) {
+  Instant& end = full_[period].second;
+  if (under_way(FaultKind::kDiskStall, host) || under_way(FaultKind::kPause, host))
+    end = world_.now();
+  if (world_.now() - end < kReserveIsRefilled)
+    world_.after(kLookAtRefill, [this, &host, period] { await_refill(host, period); });
 }
 
 bool Injector::metadata_disk_was_full(Instant from, Instant until) const {

@@ -69,7 +69,7 @@ class Injector {
     FaultKind kind;
     bool impairs;  // counts against the budget
     End end;
-    bool crawls = false;  // a disk whose syncs take a good part of an election timeout
+    bool crawls = false;  // a leader with this fault may give way at any time
   };
 
   void arm_or_inject(const Fault& fault);
@@ -106,6 +106,7 @@ class Injector {
   End begin_misdirection(const Fault& fault, Host& host);
   End begin_disk(const Fault& fault, Host& host);
   End begin_disk_errors(const Fault& fault, Host& host);
+  void await_refill(const Host& host, size_t period);  // `period`: an index of full_
   uint64_t shards_to_move(Host& host) const;
   bool under_way(FaultKind kind, const Host& host) const;
   bool kill_disk(Host& host);
