@@ -155,14 +155,27 @@ Task<Result<metadata::Layout>> layout_of_blocks(Client& client, StoredFile file)
 
 }  // namespace
 
+// It is usually near. But the key of an object may imply hundreds of missing directories, so the
+// rest of the path is bisected.
 Task<Result<metadata::Attributes>> directory_above(Client& client, std::string path) {
-  for (;;) {
-    path = directory_of(path);
-    auto found = co_await client.attributes(path);
+  constexpr size_t kTriedInOrder = 4;
+  std::vector<std::string> above{directory_of(path)};
+  while (above.back() != "/") above.push_back(directory_of(above.back()));
+  Result<metadata::Attributes> nearest;
+  for (size_t from = 0, end = above.size(); from < end;) {
+    const size_t at = from < kTriedInOrder ? from : from + (end - from) / 2;
+    auto found = co_await client.attributes(above[at]);
     const bool missing =
         found ? found->kind == metadata::EntryKind::kFile : is_missing_path(found.error());
-    if (!missing || path == "/") co_return found;
+    if (missing && above[at] != "/") {
+      from = at + 1;
+      continue;
+    }
+    if (!found && !found.error().is(Code::kDenied)) co_return found;
+    nearest = std::move(found);
+    end = at;
   }
+  co_return nearest;
 }
 
 Result<StoredFile> stored_version(const std::string& bucket,

@@ -136,7 +136,41 @@ Task<> delete_during_restores(Env& env, sim::ObjectClient& objects, ModelStage& 
   }
 }
 
+Task<> delete_deep_key(sim::ObjectClient& objects, ModelStage& stage) {
+  constexpr int kDepth = 300;
+  std::string deep;
+  for (int i = 0; i < kDepth; ++i) deep += "a/";
+  const std::string kept = deep.substr(0, 20);
+  deep += 'b';
+  co_await perform(objects, stage, step_of({.verb = Verb::kCreateBucket}));
+  for (const std::string& key : {deep, kept})
+    co_await perform(objects, stage,
+                     step_of({.verb = Verb::kPut,
+                              .key = key,
+                              .content = sim::content_of(""),
+                              .etag = "d41d8cd98f00b204e9800998ecf8427e"}));
+  const auto took = [&history = stage.bucket.history] {
+    return history.back().ended - history.back().began;
+  };
+  const sim::Step look = step_of({.via = sim::model::Interface::kNative, .key = kept + 'a'});
+  co_await perform(objects, stage, look);
+  const Duration round_trip = took();
+  co_await perform(objects, stage, step_of({.verb = Verb::kDelete, .key = deep, .id = "null"}));
+  CHECK(took() / round_trip < kDepth / 2);
+  co_await perform(objects, stage, look);
+  CHECK(stage.bucket.history.back().answer.text.contains("there is no"));
+  co_await objects.audit(stage.bucket, false);
+}
+
 }  // namespace
+
+TEST_CASE("before the upgrade, the directories of a deleted key share their round trips") {
+  ModelStage stage(1, false, metadata::kObjectRowsVersion - 1);
+  stage.cluster.world.fabric().set_options({.latency_min = 10ms, .latency_max = 11ms});
+  REQUIRE(
+      stage.run([&](Env&, sim::ObjectClient& objects) { return delete_deep_key(objects, stage); }));
+  CHECK(stage.disagreement() == "");
+}
 
 TEST_CASE("a version that is deleted during its restore is missing, not invalid") {
   ModelStage stage(1, false);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/env/env.h"
+#include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/bucket_settings.h"
 #include "core/namespace/api/objects/key_path.h"
@@ -17,6 +18,8 @@ using metadata::ObjectVersion;
 using metadata::PublishCondition;
 
 constexpr int kPlacingsMax = 8;  // others may remove the directories that were just made
+constexpr size_t kPrunedAtOnce = 16;
+constexpr Duration kPruneSpacing = 1ms;  // calls that begin together are sent in any order
 
 bool conditions_hold(const metadata::ObjectConditions& conditions, const ObjectVersion& object) {
   const auto names = [&](const std::string& etag) { return etag == "*" || etag == object.etag; };
@@ -37,6 +40,36 @@ Result<void> rewind(ObjectBody& body) {
 metadata::SetAttributes make_implied(std::string directory) {
   return {.path = std::move(directory),
           .labels = {{metadata::LabelKind::kXattr, std::string(metadata::kImpliedLabel), ""}}};
+}
+
+struct PrunedLevel {
+  std::string path;
+  size_t below = 0;     // levels that are removed with it
+  bool passed = false;  // the latest step
+};
+using PruneStep = Task<> (*)(Env&, Client&, PrunedLevel&);
+
+Task<> check_level_unused(Env&, Client& client, PrunedLevel& level) {
+  const auto found = co_await client.use(level.path);
+  level.passed =
+      found && found->use.use.entries == level.below && found->use.quota == metadata::Quota();
+}
+
+Task<> check_level_implied(Env&, Client& client, PrunedLevel& level) {
+  const auto directory = co_await client.attributes(level.path);
+  level.passed = directory && has_label(directory->inode.labels, metadata::kImpliedLabel);
+}
+
+Task<> remove_level(Env& env, Client& client, PrunedLevel& level) {
+  if (level.below > 0) co_await env.sleep(kPruneSpacing * static_cast<int>(level.below));
+  level.passed = (co_await client.remove(level.path, false, true)).has_value();
+}
+
+Task<> on_all_levels(Env& env, Client& client, std::vector<PrunedLevel>& levels, PruneStep step) {
+  co_await nursery(env, [&](Nursery& children) {
+    for (PrunedLevel& level : levels) children.spawn(step(env, client, level));
+    return children.join();
+  });
 }
 
 }  // namespace
@@ -158,13 +191,23 @@ OldCluster::Changed OldCluster::place(metadata::ObjectWrite object, Write write,
   co_return ObjectChanged{.version = write.version, .modified = env_.wall_now()};
 }
 
+// A key may imply hundreds of directories, so several share each round trip. The cluster removes
+// only an empty one. A removal that overtakes the one below it is repeated in the next round.
 Task<> OldCluster::prune(std::string path) {
-  for (path = parent_of(path); path.size() > path_.size(); path = parent_of(path)) {
-    const auto directory = co_await client_.attributes(path);
-    if (!directory || !has_label(directory->inode.labels, metadata::kImpliedLabel)) co_return;
-    const auto below = co_await client_.use(path);
-    if (!below || below->use.use.entries > 0 || below->use.quota != metadata::Quota()) co_return;
-    if (!co_await client_.remove(path, false, true)) co_return;
+  for (size_t width = 1;; width = std::min(2 * width, kPrunedAtOnce)) {
+    std::vector<PrunedLevel> levels;
+    for (std::string above = parent_of(path); above.size() > path_.size() && levels.size() < width;
+         above = parent_of(above))
+      levels.push_back({above, levels.size()});
+    // In this order: the second check shows that the counted entries were the levels below.
+    for (const PruneStep check : {check_level_unused, check_level_implied}) {
+      co_await on_all_levels(env_, client_, levels, check);
+      levels.erase(std::ranges::find(levels, false, &PrunedLevel::passed), levels.end());
+    }
+    co_await on_all_levels(env_, client_, levels, remove_level);
+    while (!levels.empty() && !levels.back().passed) levels.pop_back();
+    if (levels.empty()) co_return;
+    path = levels.back().path;
   }
 }
 
