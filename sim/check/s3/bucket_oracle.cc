@@ -20,7 +20,8 @@ constexpr int64_t kGuessCost = 6;
 
 class OrderSearch {
  public:
-  OrderSearch(const Site& site, const BucketHistory& history) : site_(site), history_(history) {
+  OrderSearch(const Site& site, const BucketHistory& history, Instant upgraded)
+      : site_(site), history_(history), upgraded_(upgraded) {
     for (size_t i = 0; i < history.size(); ++i) {
       if (!history[i].open()) answered_.push_back(i);
       if (history[i].open() && !is_read(history[i].request.verb)) open_.push_back(i);
@@ -64,6 +65,7 @@ class OrderSearch {
     size_t turn;   // among the moves of its node
     size_t which;  // an exchange; beyond the history an index of Node::due
     bool joins;
+    bool unretained;  // see may_miss_retention()
     bool operator<(const Move& other) const {
       return std::tie(score, node, other.turn) < std::tie(other.score, other.node, turn);
     }
@@ -154,6 +156,8 @@ class OrderSearch {
     } else if (!place(node, move.which, move.joins)) {
       return;
     }
+    if (move.unretained)
+      node.state.keys[history_[move.which].request.key].versions.front().unfinished = false;
     enter(std::move(node));
   }
 
@@ -186,11 +190,18 @@ class OrderSearch {
            !node.state.sources_read.contains(i + 1);
   }
 
+  bool may_miss_retention(const Node& node, size_t i) const {
+    const Exchange& exchange = history_[i];
+    return exchange.request.verb == Verb::kOpenAppend && exchange.began < upgraded_ &&
+           (exchange.open() || exchange.answer.status == Status::kDone) &&
+           node.state.default_retention != LockMode::kNone;
+  }
+
   void offer_moves(Node& node, std::vector<size_t> next) {
     size_t turn = 0;
-    const auto offer = [&](size_t which, int64_t cost, bool joins) {
+    const auto offer = [&](size_t which, int64_t cost, bool joins, bool unretained = false) {
       moves_.push({static_cast<int64_t>(node.answers) - node.cost - cost, nodes_.size(), turn++,
-                   which, joins});
+                   which, joins, unretained});
     };
     for (const size_t i : open_)
       if (!node.placed[i] && history_[i].began <= node.deadline &&
@@ -214,7 +225,9 @@ class OrderSearch {
     }
     for (const size_t i : next) {
       const int64_t cost = passed + (history_[i].open() ? kGuessCost : 0);
-      offer(i, cost, false);
+      const bool unretained = may_miss_retention(node, i);
+      offer(i, cost, false, unretained);
+      if (unretained) offer(i, cost + kGuessCost, false);
       if (history_[i].request.verb == Verb::kOpenAppend) offer(i, cost, true);
       if (may_read_ahead(node, i)) offer(i, passed + kGuessCost, true);
     }
@@ -230,6 +243,7 @@ class OrderSearch {
 
   const Site& site_;
   const BucketHistory& history_;
+  const Instant upgraded_;
   bool encrypts_ = false;
   std::vector<size_t> answered_, open_;
   std::map<std::pair<std::string, std::string>, std::vector<size_t>> shown_by_;  // by key and id
@@ -243,8 +257,9 @@ class OrderSearch {
 
 }  // namespace
 
-BucketVerdict judge_bucket(const Site& site, const BucketHistory& history, uint64_t steps_max) {
-  return OrderSearch(site, history).run(steps_max);
+BucketVerdict judge_bucket(const Site& site, const BucketHistory& history, uint64_t steps_max,
+                           Instant upgraded) {
+  return OrderSearch(site, history, upgraded).run(steps_max);
 }
 
 }  // namespace dogfs::sim::model

@@ -25,7 +25,11 @@ struct BucketVerdict {
   std::string expected = {};
 };
 
+inline constexpr uint64_t kBucketStepsMax = 50'000;
+
+// A request that began before `upgraded` may have met a cluster version below 16. There a version
+// that appends begin gets no default retention.
 BucketVerdict judge_bucket(const Site& site, const BucketHistory& history,
-                           uint64_t steps_max = 50'000);
+                           uint64_t steps_max = kBucketStepsMax, Instant upgraded = {});
 
 }  // namespace dogfs::sim::model

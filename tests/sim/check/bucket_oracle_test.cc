@@ -42,7 +42,7 @@ class ForgedBucket {
   }
 
   bool fits() const {
-    const Verdict verdict = judge_bucket(site, history).verdict;
+    const Verdict verdict = judge_bucket(site, history, kBucketStepsMax, upgraded).verdict;
     REQUIRE(verdict != Verdict::kUndecided);
     return verdict == Verdict::kLinearizable;
   }
@@ -59,6 +59,7 @@ class ForgedBucket {
   Site site;
   BucketHistory history;
   Instant now;
+  Instant upgraded;
 };
 
 }  // namespace
@@ -224,6 +225,21 @@ TEST_CASE("a deleted object lies in the trash") {
   bucket.add(list, ForgedBucket::page({{.key = "a", .id = "t"}}));
   bucket.done({.verb = Verb::kRestore, .via = Interface::kNative, .key = "b", .id = "t"});
   CHECK(bucket.allows({.key = "b"}, ForgedBucket::bytes("x")));
+}
+
+TEST_CASE("only appends from before the upgrade may lack the default retention") {
+  ForgedBucket bucket(Versioning::kEnabled, true);
+  bucket.done({.verb = Verb::kSetDefaultRetention, .retention = {LockMode::kGovernance}});
+  bucket.put("a", "x", "1");
+  bucket.upgraded =
+      bucket.done({.verb = Verb::kOpenAppend, .via = Interface::kNative, .key = "a"}).began;
+  bucket.done({.verb = Verb::kHead, .key = "a"}, {.id = "2"});
+  const Request remove{.verb = Verb::kDelete, .key = "a", .id = "2"};
+  CHECK(!bucket.allows(remove, Status::kDone));
+  bucket.upgraded += 1ms;
+  CHECK(bucket.allows(remove, Status::kDone));
+  CHECK(bucket.allows(remove, Status::kDenied));
+  CHECK(!bucket.allows({.verb = Verb::kDelete, .key = "a", .id = "1"}, Status::kDone));
 }
 
 TEST_CASE("a native append changes the ETag") {

@@ -192,6 +192,9 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
     if (upgrades_ && !set_up_) bucket.alone = number;
     Step step = answered ? bucket.source.next(Random(random.next()), machines_.now()) : probe;
     if (!set_up_ || load_.steady) step.pause = {};
+    if (Cluster* cluster = machines_.simulated();
+        cluster != nullptr && cluster->groups_await_upgrade())
+      groups_upgraded_ = machines_.now() + 1us;
     answered = co_await objects.perform(bucket, std::move(step));
     if (bucket.alone == number) bucket.alone = 0;
     if (bucket.source.has_lifecycle()) lifecycles_used_ = machines_.now();
@@ -265,7 +268,8 @@ void ObjectLoad::judge(const RunEvidence&) {
   Violations& violations = run_.violations;
   if (sign_ons_) sign_ons_->judge(violations);
   for (const auto& bucket : buckets_) {
-    const model::BucketVerdict found = judge_bucket(site_, bucket->history);
+    const model::BucketVerdict found =
+        judge_bucket(site_, bucket->history, model::kBucketStepsMax, groups_upgraded_);
     judged_["object_buckets"] += 1;
     judged_["object_search_steps"] += found.steps;
     judged_["objects_expired"] += found.expirations;

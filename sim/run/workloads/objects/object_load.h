@@ -72,6 +72,7 @@ class ObjectLoad final : public WorkloadRun {
   std::vector<std::unique_ptr<BucketRun>> buckets_;
   std::vector<BucketRun*> in_use_;
   Instant lifecycles_used_{};  // when a bucket with a lifecycle last got a request
+  Instant groups_upgraded_{};  // later than each call that began while groups awaited their upgrade
   Tally judged_;
   std::vector<bool> over_;
   uint32_t running_ = 0;
