@@ -23,6 +23,7 @@ constexpr int kTrainPairs = 16;
 constexpr size_t kTrainLoadBytes = 24 * limits::kKiB;
 constexpr Duration kTrainLasts = 500ms;
 constexpr Duration kTrainPingLimit = 2s;
+constexpr int kControlPingsMax = 4;
 constexpr int kRoundTripsOfShard = 3;  // begin, write and finish
 constexpr Duration kQuickTrain = placement::Outliers::kMargin / 2;
 constexpr Duration kTrainsApart = 2s;
@@ -105,8 +106,16 @@ Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer lo
     }
   }
   std::ranges::sort(empty);
-  const Duration usual = empty[(empty.size() - 1) / 2];
+  Duration usual = empty[(empty.size() - 1) / 2];
   const Duration pair = (env_.now() - begun) / std::ssize(empty);
+  // The few empty pings of a short train may all have been retransmitted. That looks like distance
+  // and would hide the loss, so further pings check a long round trip beside a quick path.
+  for (int i = 0; i < kControlPingsMax; ++i) {
+    if (usual < placement::Outliers::kMargin || links_.round_trip() >= kQuickTrain) break;
+    const Instant sent = env_.now();
+    if (!co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(), kTrainPingLimit)) break;
+    if (const Duration took = env_.now() - sent; 2 * took < usual) usual = took;
+  }
   co_return (kTrainPairs * std::max(pair - 2 * usual, Duration())) +
       (kRoundTripsOfShard * std::min(usual, links_.round_trip().value_or(usual)));
 }
