@@ -1,6 +1,7 @@
 #include "core/namespace/store/rewrite_index.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/namespace/store/stored_rows.h"
@@ -123,17 +124,33 @@ void RewriteIndex::account_file(FileHandle file, std::string_view value, int sig
   note(RewriteReason::kSlowLog, key, sign, {now, file});
 }
 
+// The copy of a cut file counts no changes, so it is found by its referrer rows.
 void RewriteIndex::find_cuts(const BTreeView& rows) {
-  for (auto at = rows.seek(""); at.valid(); at.next()) {
-    if (key::tag_of(at.key()) != Tag::kFile || !peek_changed(at.value())) continue;
-    const key::Parsed key = must_parse(at.key());
-    const auto row = must_decode<FileRow>(at.value());
+  const auto look_at = [&](FileHandle file, std::string_view value) {
+    const auto row = must_decode<FileRow>(value);
     for (const Extent& extent : row.extents) {
       const auto block = rows.find(key::block(extent.block));
       if (block && !peek_pack_block(*block) && extent.length < must_decode<BlockRow>(*block).length)
-        note_cut(extent.block, {InodeId(key.id), key::file_of(key.tail)});
+        note_cut(extent.block, file);
+    }
+  };
+  std::vector<FileHandle> sharers;
+  for (auto at = rows.seek(""); at.valid(); at.next()) {
+    const auto tag = key::tag_of(at.key());
+    if (tag == Tag::kFile && peek_changed(at.value())) {
+      const key::Parsed key = must_parse(at.key());
+      look_at({InodeId(key.id), key::file_of(key.tail)}, at.value());
+    } else if (tag == Tag::kReferrer) {
+      const auto referrer = must_decode<ReferrerRow>(at.value());
+      if (referrer.bytes == 0)
+        sharers.push_back({referrer.home, key::file_of(must_parse(at.key()).tail)});
     }
   }
+  std::ranges::sort(sharers);
+  sharers.erase(std::ranges::unique(sharers).begin(), sharers.end());
+  for (const FileHandle file : sharers)
+    if (const auto value = rows.find(key::file(file)); value && !peek_changed(*value))
+      look_at(file, *value);
 }
 
 }  // namespace dogfs::metadata

@@ -153,7 +153,10 @@ void note_moved(Tables& tables, BlockId id) {
 }
 
 bool keeps_packed_bytes(const Tables& tables, const FileRow& row) {
+  // A removed file that only lingers is about to go, but a pin can last for hours.
+  const bool pinned = row.awaits_readers && (!row.posix.lingers || !row.posix.held.empty());
   return row.state == FileState::kPublished || row.state == FileState::kSpan ||
+         (pinned && tables.settings().settings.cluster_version >= kAgingVersion) ||
          (tables.serves_mounts() && row.posix.claims > 0);
 }
 

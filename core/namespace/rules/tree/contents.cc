@@ -240,10 +240,27 @@ InodeAttributes attributes_of_copy(const Tables& tables, const Copy& operation, 
   return without_lock(tables, std::move(source.attributes));
 }
 
+// A file may have a block in several extents, so a cut between extents can leave dead bytes, too.
+void note_truncated_blocks(Tables& tables, FileHandle file, const std::vector<Extent>& old,
+                           const std::vector<Extent>& kept) {
+  if (kept.empty()) return;
+  std::set<BlockId> shortened;
+  if (kept.back() != old[kept.size() - 1]) shortened.insert(kept.back().block);
+  for (size_t i = kept.size(); i < old.size(); ++i) shortened.insert(old[i].block);
+  for (const Extent& extent : kept) {
+    if (!shortened.contains(extent.block) || extent.length == tables.block(extent.block)->length)
+      continue;
+    shortened.erase(extent.block);
+    note_cut_block(tables, extent.block, file);
+  }
+}
+
 }  // namespace
 
 void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from, FileHandle to) {
   for (const Extent& extent : extents) {
+    if (tables.rewrites().contains(RewriteReason::kCut, extent.block.value))
+      tables.note_cut(extent.block, to);
     // A copy out of a tree snapshot has to find the block's new file.
     if (tables.snapshots().any()) share_block(tables, extent.block, to, to);
     if (!tables.referrer(extent.block, from)) continue;  // not shared: the one referrer has no row
@@ -327,8 +344,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Truncate& operat
   for (size_t i = std::max<size_t>(1, kept.size()) - 1; i < old.size(); ++i) {
     note_packed(tables, found.file, found.row, old[i].block);
   }
-  if (!kept.empty() && kept.back() != old[kept.size() - 1])
-    note_cut_block(tables, kept.back().block, found.file);
+  note_truncated_blocks(tables, found.file, old, kept);
   return Done{};
 }
 

@@ -104,6 +104,19 @@ TEST_CASE("merges and compaction keep the rows and the space of random writes bo
   fs.check_all();
 }
 
+TEST_CASE("a truncation between two extents of one block leaves dead bytes") {
+  PosixFixture fs;
+  const InodeName file = fs.create("/top/f");
+  fs.change(fs.writing(file, {.ranges = {{0, 100}, {200, 900}}}, std::string(1000, 'a'),
+                       PosixFixture::Via::kUpload));
+  fs.change(fs.writing(file, {.ranges = {{100, 100}}}, std::string(100, 'b'),
+                       PosixFixture::Via::kUpload));
+  SUBCASE("in the last kept block") { fs.must(Truncate{"/top/f", 100}); }
+  SUBCASE("in an earlier block") { fs.must(Truncate{"/top/f", 200}); }
+  CHECK_EQ(fs.joined().tables().rewrites().dead_bytes(), 900);
+  fs.check_all();
+}
+
 TEST_CASE("a large block that was mostly overwritten is compacted in parts") {
   PosixFixture fs;
   fs.must(SetLayout{.path = "/top", .layout = {.block_bytes = 8 * limits::kMiB}});

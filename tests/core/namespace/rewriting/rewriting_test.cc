@@ -74,6 +74,41 @@ TEST_CASE("a block that was cut before the upgrade is found after a restart") {
   CHECK_EQ(sparse_blocks(fs.machine).size(), 1u);
 }
 
+TEST_CASE("a block that was cut before the upgrade is counted for the file that has it now") {
+  Rewriting fs(kAgingVersion - 1);
+  fs.done(fs.put("/f", {1000}));
+  fs.done(fs.ask(Truncate{"/f", 100}));
+  SUBCASE("joined") {
+    fs.done(fs.put("/g", {10}));
+    fs.done(fs.ask(Concatenate{"/g", {"/f"}}));
+  }
+  SUBCASE("copied before a restart") {
+    fs.done(fs.ask(Copy{.from = "/f", .to = "/g"}));
+    fs.done(fs.remove("/f"));
+    fs.done(fs.lead(RemoveStep{.limit = 10}));
+    fs.machine = *copy_through_snapshot(fs.machine, 1000);
+  }
+  fs.done(fs.lead(SetClusterVersion{kAgingVersion}));
+  const RewriteIndex::Queue& cuts = fs.machine.tables().rewrites().queue(RewriteReason::kCut);
+  REQUIRE_EQ(cuts.size(), 1u);
+  fs.done(fs.lead(CountLiveBytes{BlockId(cuts.begin()->first.id), cuts.begin()->second.file}));
+  CHECK_EQ(sparse_blocks(fs.machine).size(), 1u);
+}
+
+TEST_CASE("a removed file that a reader has pinned does not keep a sparse block") {
+  Rewriting fs;
+  fs.done(fs.put("/f", {1000}));
+  fs.done(fs.ask(Truncate{"/f", 100}));
+  const FileHandle file = fs.file_of("/f");
+  const BlockId old = fs.block_of("/f").block;
+  fs.done(fs.ask(HoldFile{.file = file}));
+  fs.done(fs.remove("/f"));
+  const MoveBytes move = fs.copy_of({{file, old, 0, 100}});
+  CHECK_EQ(fs.moved(move), 1u);
+  CHECK(fs.row(old).is_garbage());
+  CHECK_EQ(fs.machine.locate(file, {})->blocks.at(0).block, move.block);
+}
+
 TEST_CASE("a move is refused with too few shards, a wrong range, or an expired reservation") {
   Rewriting fs;
   fs.done(fs.put("/f", {100}));
