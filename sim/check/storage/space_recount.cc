@@ -133,6 +133,10 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     recount.pack_bytes += block.length;
     recount.packed_bytes += used->second;
   }
+  // An unfinished copy keeps its blocks. The oracle of expiry sees to it that its lease ends.
+  for (const auto& [name, file] : rows.files)
+    if (file.state == metadata::FileState::kUpload && file.lease() == metadata::LeaseKind::kCopy)
+      for (const auto& extent : file.extents) recount.packs.erase(extent.block);
   // A snapshot would keep the old block beside the moved bytes, so only very sparse blocks move.
   if (tables.snapshots().any())
     std::erase_if(recount.packs, [](const auto& pack) {

@@ -63,6 +63,21 @@ TEST_CASE("each figure of space that is a byte off is found") {
   CHECK_EQ(fs.differences(fs.state.counters(), fs.root_bytes() - 1), 1u);
 }
 
+TEST_CASE("a sparse block is not due while an unfinished copy has it") {
+  ForgedPacks fs;
+  fs.put("/f", 1000);
+  fs.put("/g", 1000);
+  fs.done(fs.ask(metadata::Truncate{"/f", 10}));
+  fs.done(fs.ask(metadata::Concatenate{"/f", {"/g"}}));
+  const BlockId block = fs.state.locate("/f", {})->blocks.at(0).block;
+  const auto step = fs.ask(
+      metadata::Copy{.from = "/f", .to = "/copy", .steps = metadata::CopySteps{.blocks = 1}});
+  const auto& copy = std::get<metadata::UploadStarted>(step.value());
+  CHECK_FALSE(recount_space(fs.state.tables()).packs.contains(block));
+  fs.done(fs.lead(metadata::ExpireLease{copy.file, copy.epoch}));
+  CHECK(recount_space(fs.state.tables()).packs.at(block).is_sparse());
+}
+
 TEST_CASE("a pack that stays sparse is found, and one that is compacted in time is not") {
   ForgedPacks fs;
   const auto block = fs.open_pack();
