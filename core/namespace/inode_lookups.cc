@@ -54,10 +54,11 @@ Result<Inspected> inspect_file(const Tables& tables, const Asker* asker, const I
   if (found.standing == kGone) return Inspected{{Obstacle::kStale}};
   InodeFound answer{.status = status_of(name.file, found.row)};
   if (found.standing == kRemoved && found.row.posix.links.empty()) answer.status.links = 0;
-  if (found.standing == kMoved) {
-    answer.moved_to = found.name.directory;
-    answer.moved_name = found.name.name;
-  }
+  if (found.standing == kMoved) answer.moved_to = found.name.directory;
+  // A hard link keeps a file alive in a removed tree, whose directories a mount cannot find.
+  const bool outlives_tree =
+      found.standing == kRemoved && !found.name.removed && answer.status.links > 0;
+  if (found.standing == kMoved || outlives_tree) answer.moved_name = found.name.name;
   return Inspected{std::move(answer), found.name.directory, std::move(found.row)};
 }
 

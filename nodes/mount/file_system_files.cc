@@ -106,9 +106,13 @@ Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
   auto found = co_await calls_.inspect(inode, query);
   if (!found && found.error().is(metadata::Obstacle::kStale))
     co_return retry ? refuse(metadata::Obstacle::kMissing) : ask_for_retry(caller);
-  if (!found) co_return refuse(found.error());
+  if (!found) {
+    // The name may have passed to another file, which the caller is allowed to open.
+    const bool is_forbidden = found.error() == EPERM || found.error() == EACCES;
+    co_return is_forbidden && !retry ? ask_for_retry(caller) : refuse(found.error());
+  }
   // The kernel does not say by which name it opens, and has checked the mode that it had cached.
-  const bool is_doubtful = found->moved_to || found->status.links < links ||
+  const bool is_doubtful = !found->moved_name.empty() || found->status.links < links ||
                            found->status.links == 0 || begun.when < inode->doubtful_until;
   // Mutant M517: a file that another mount has replaced opens as the old file.
   if (is_doubtful && !retry && !MUTANT("M517")) co_return ask_for_retry(caller);

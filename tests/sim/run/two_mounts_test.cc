@@ -1,8 +1,9 @@
-// Two mounts of one file, in an order of calls that randomised runs meet too rarely.
+// A mount and another client of one file, in orders that randomised runs meet too rarely.
 #include <cerrno>
 #include <string>
 #include <utility>
 
+#include "nodes/client/client.h"
 #include "sim/run/runner/drills/drill_stage.h"
 #include "sim/run/workloads/mounts/kernel.h"
 #include "sim/run/workloads/objects/object_calls.h"
@@ -41,6 +42,12 @@ SystemCall<Node> make_empty_file(Kernel& kernel, std::string name) {
   return kernel.make(kernel.root(), std::move(name), {.mode = 0644});
 }
 
+SystemCall<Node> make_top_directory(Kernel& kernel, std::string name) {
+  mount::NewInode directory{.mode = 0755};
+  directory.is_directory = true;
+  return kernel.make(kernel.root(), std::move(name), std::move(directory));
+}
+
 SystemCall<> rename_in_root(Kernel& kernel, std::string from, std::string to) {
   return kernel.rename(kernel.root(), std::move(from), kernel.root(), std::move(to), false);
 }
@@ -68,18 +75,59 @@ SystemCall<std::string> link_before_foreign_rename(Kernel& one, Kernel& other) {
   co_return co_await try_to_open(one, "first");
 }
 
+// Where versions are kept, a file with hard links cannot be opened for writing.
+SystemCall<std::string> create_at_lost_name(Kernel& one, nodes::Client& client) {
+  CO_TRY(bucket, co_await make_top_directory(one, "bucket"));
+  CO_TRY(file, co_await one.make(bucket, "first", {.mode = 0644}));
+  CO_TRY_VOID(co_await one.link(file, bucket, "second"));
+  CO_TRY_VOID(co_await one.link(file, bucket, "third"));
+  CHECK(co_await client.remove("/bucket/third", false));
+  const metadata::ChangeBucket versioning{
+      .bucket = {"bucket"},
+      .labels = {{.name = std::string(metadata::kVersioningLabel), .value = "Enabled"}}};
+  CHECK(co_await change_object(client, versioning));
+  const OpenRequest request{.process = 1, .mode = {.writes = true}, .creates = true};
+  const auto frozen = co_await one.open(bucket, "first", request);
+  CHECK_EQ(frozen ? 0 : int{frozen.error()}, EPERM);
+  CO_TRY_VOID(co_await one.open(bucket, "third", request));
+  co_return "opened";
+}
+
+// The mount knows the file only by its second name, and the count of its links stays the same.
+SystemCall<std::string> open_link_into_trash(Kernel& one, nodes::Client& client) {
+  CO_TRY(tree, co_await make_top_directory(one, ".tree"));
+  {
+    CO_TRY(file, co_await one.make(tree, "first", {.mode = 0644}));
+    CO_TRY_VOID(co_await one.link(file, one.root(), "second"));
+  }
+  CHECK(co_await client.set_trash(3600));
+  CHECK(co_await client.remove("/.tree", true));
+  one.shrink();
+  CO_TRY_VOID(co_await one.look_up(one.root(), "second"));
+  CHECK(co_await client.rename("/second", "/third", false));
+  co_return co_await try_to_open(one, "second");
+}
+
+using CallsBesideClient = SystemCall<std::string> (*)(Kernel& one, nodes::Client& client);
+
+Task<> keep_call_result(SystemCall<std::string> calls, std::string& result) {
+  result = (co_await std::move(calls)).value_or("an error");
+}
+
+Task<> mount_beside_client(Desk desk, CallsBesideClient calls, std::string& result) {
+  Kernel one(desk.env, desk.client, {});
+  CHECK(co_await one.serve([&] { return keep_call_result(calls(one, desk.client), result); }));
+}
+
 struct TwoMountTrial {
   SystemCall<std::string> (*calls)(Kernel& one, Kernel& other);
   std::string path = "/";
   std::string result = {};
 };
 
-Task<> keep_trial_result(Kernel& one, Kernel& other, TwoMountTrial& trial) {
-  trial.result = (co_await trial.calls(one, other)).value_or("an error");
-}
-
 Task<> mount_other(Kernel& one, Kernel& other, TwoMountTrial& trial) {
-  CHECK(co_await other.serve([&] { return keep_trial_result(one, other, trial); }));
+  CHECK(co_await other.serve(
+      [&] { return keep_call_result(trial.calls(one, other), trial.result); }));
 }
 
 Task<> mount_twice(Desk desk, TwoMountTrial& trial) {
@@ -89,13 +137,23 @@ Task<> mount_twice(Desk desk, TwoMountTrial& trial) {
   CHECK(co_await one.serve([&] { return mount_other(one, other, trial); }));
 }
 
-std::string run_on_two_mounts(TwoMountTrial trial) {
+void stage_mounts(const auto& work) {
   const RunOptions options;
   DrillStage stage(1, {}, true, options);
   stage.cluster().start();
   stage.world().run_for(5s);
-  REQUIRE(stage.perform("mounts", [&](Desk desk) { return mount_twice(desk, trial); }));
+  REQUIRE(stage.perform("mounts", work));
+}
+
+std::string run_on_two_mounts(TwoMountTrial trial) {
+  stage_mounts([&](Desk desk) { return mount_twice(desk, trial); });
   return trial.result;
+}
+
+std::string run_beside_client(CallsBesideClient calls) {
+  std::string result;
+  stage_mounts([&](Desk desk) { return mount_beside_client(desk, calls, result); });
+  return result;
 }
 
 TEST_CASE("a mount that learns of another's write by its own close reads the new bytes") {
@@ -105,6 +163,14 @@ TEST_CASE("a mount that learns of another's write by its own close reads the new
 TEST_CASE("a mount's own rename or link does not hide that another mount has moved the file") {
   CHECK_EQ(run_on_two_mounts({rename_behind_foreign_rename}), "missing");
   CHECK_EQ(run_on_two_mounts({link_before_foreign_rename}), "missing");
+}
+
+TEST_CASE("an open is not refused because of a file that has lost the name") {
+  CHECK_EQ(run_beside_client(create_at_lost_name), "opened");
+}
+
+TEST_CASE("the old name of a hard link does not open while the first name is in a removed tree") {
+  CHECK_EQ(run_beside_client(open_link_into_trash), "missing");
 }
 
 }  // namespace
