@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/namespace/api/objects/labels.h"
 #include "nodes/client/memory_stream.h"
 
 namespace dogfs::nodes {
@@ -15,8 +16,9 @@ std::unexpected<Error> source_changed() {
 
 void FileSource::expect(std::string bucket, const metadata::ObjectVersion& object) {
   name_ = {{std::move(bucket)}, object.key};
-  // Appends change the ETag, and no byte of the range.
-  if (!object.appending) etag_ = object.etag;
+  etag_ = object.etag;
+  length_ = object.length;
+  was_appending_ = object.appending;
 }
 
 Task<Result<Buffer>> FileSource::read(size_t max) {
@@ -31,8 +33,13 @@ Task<Result<Buffer>> FileSource::read(size_t max) {
       CO_TRY(now,
              co_await client_.ask_objects<metadata::ObjectFound>(metadata::ObjectQuery{name_}));
       const auto& object = now.object;
-      if (object && object->file == file_ && object->etag != etag_ && !object->appending)
-        co_return source_changed();
+      if (object && object->file == file_) {
+        // Appends change the ETag, and no byte of the range.
+        const bool is_same = was_appending_
+                                 ? metadata::etag_at_length(object->etag, length_) == etag_
+                                 : object->etag == etag_ || object->appending;
+        if (!is_same) co_return source_changed();
+      }
     }
     opened_ = *std::move(opened);
   }

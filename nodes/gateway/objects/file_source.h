@@ -32,6 +32,8 @@ class FileSource final : public ByteSource {
   uint64_t offset_;
   uint64_t left_;
   metadata::ObjectName name_;
+  uint64_t length_ = 0;  // of the expected object
+  bool was_appending_ = false;
   std::string etag_;                  // empty: any
   std::unique_ptr<OpenFile> opened_;  // by the first read
 };

@@ -5,6 +5,7 @@
 #include "core/namespace/api/objects/labels.h"
 #include "nodes/client/read/read_path.h"
 #include "nodes/gateway/objects/attempts.h"
+#include "nodes/gateway/objects/growing_files.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -15,6 +16,13 @@ metadata::KeyRange within_bounds(metadata::KeyRange range) {
     text->resize(std::min(text->size(), limits::kPathBytesMax));
   range.after_id.resize(std::min(range.after_id.size(), limits::kVersionIdBytesMax));
   return range;
+}
+
+// Whether a later lookup shows that the file still begins with the bytes of the earlier lookup.
+bool has_kept_bytes(const metadata::ObjectVersion& earlier, const metadata::ObjectVersion& later) {
+  if (later.file != earlier.file) return false;
+  if (!earlier.appending) return later.changes == earlier.changes;
+  return metadata::etag_at_length(later.etag, earlier.length) == earlier.etag;
 }
 
 }  // namespace
@@ -62,16 +70,19 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
                                            : metadata::ObjectOutcome::kNoSuchVersion));
 }
 
-// A lookup brings no location of a file in pieces, and such a file keeps its id when it is written.
-// So a second lookup has to show that the located bytes still belong to the answer's ETag.
+// A lookup brings no location of a file in pieces or with an open block, and a file keeps its id
+// when it is written. So a second lookup has to show that the located bytes still belong to the
+// answer's ETag.
 Task<Result<GetResult>> ObjectStore::read(ObjectRequest& request, metadata::ObjectVersion object,
                                           PacedSink& sink, GetOptions range) {
   range.location = std::exchange(request.location, {});
-  if (!range.location && request.wanted && !object.appending) {
-    CO_TRY(location, co_await reader_of(request).locate(object.file, range.offset));
-    CO_TRY(now, co_await reader_of(request).ask_objects<metadata::ObjectFound>(
+  if (!range.location && request.wanted) {
+    Client& reader = reader_of(request);
+    CO_TRY(location, co_await (object.appending ? locate_growing(reader, object.file, range.offset)
+                                                : reader.locate(object.file, range.offset)));
+    CO_TRY(now, co_await reader.ask_objects<metadata::ObjectFound>(
                     metadata::ObjectQuery{object_name_of(request)}));
-    if (!now.object || now.object->file != object.file || now.object->changes != object.changes)
+    if (!now.object || !has_kept_bytes(object, *now.object))
       co_return fail(Code::kNotFound, "the object was changed before it was read");
     range.location = std::move(location);
   }

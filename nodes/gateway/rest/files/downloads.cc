@@ -11,6 +11,7 @@
 #include "core/s3/signature.h"
 #include "nodes/gateway/http/download.h"
 #include "nodes/gateway/http/transfer_options.h"
+#include "nodes/gateway/objects/growing_files.h"
 #include "nodes/gateway/rest/decisions.h"
 #include "nodes/gateway/rest/files/conditions.h"
 #include "nodes/gateway/rest/handlers.h"
@@ -71,18 +72,41 @@ Result<metadata::ObjectVersion> refuse_directory(std::string_view path) {
               metadata::shown(path));
 }
 
+// An open block takes further questions. Their answers count if the file has only grown meanwhile.
+Task<Result<metadata::InodeFound>> inspect_with_tail(Client& client, metadata::InodeQuery query) {
+  CO_TRY(found, co_await client.ask_objects<metadata::InodeFound>(query));
+  for (int attempt = 0; found.status.appending; ++attempt) {
+    if (attempt == kReadAttempts)
+      co_return fail(Code::kUnavailable, "{} keeps changing; try again",
+                     metadata::shown(query.path));
+    auto location = co_await locate_growing(client, found.status.file, query.locate->offset);
+    if (!location && !location.error().is(Code::kNotFound)) co_return fail(location.error());
+    CO_TRY(later, co_await client.ask_objects<metadata::InodeFound>(query));
+    if (location && later.status.appending && later.status.contents == found.status.contents) {
+      found.status.length = location->length;
+      found.location = *std::move(location);
+      break;
+    }
+    found = std::move(later);
+  }
+  co_return std::move(found);
+}
+
 // A mount changes a file in place, so the ETag and the location must come from one answer. Servers
 // that do not know the question have no mounts.
 Task<Result<std::optional<metadata::FileLocation>>> locate_with_attributes(
     Client& client, std::string path, metadata::WantedBytes wanted,
     metadata::Attributes& attributes) {
   if (wanted.at_end) wanted.offset = attributes.length - std::min(wanted.length, attributes.length);
-  auto found = co_await client.ask_objects<metadata::InodeFound>(metadata::InodeQuery{
-      .path = std::move(path), .labels = true, .locate = {{wanted.offset, wanted.length}}});
+  const metadata::InodeQuery query{
+      .path = std::move(path), .labels = true, .locate = {{wanted.offset, wanted.length}}};
+  auto found = co_await inspect_with_tail(client, query);
   if (!found && !found.error().is(Code::kUnsupported) && !found.error().is(Code::kInvalid))
     co_return fail(found.error());
-  if (!found || found->status.file.file != attributes.id || found->status.appending)
-    co_return std::nullopt;
+  if (!found || !found->location) co_return std::nullopt;
+  attributes.home = found->status.file.home;
+  attributes.id = found->status.file.file;
+  attributes.appending = found->status.appending;
   attributes.changes = found->status.changes;
   attributes.length = found->status.length;
   attributes.modified = found->status.modified;
@@ -97,7 +121,7 @@ Task<Result<ReadableFile>> find_plain_file(RestCall& call, std::string path,
   if (attributes.kind == metadata::EntryKind::kDirectory)
     co_return fail(refuse_directory(path).error());
   ReadableFile out;
-  if (wanted && !attributes.appending) {
+  if (wanted) {
     CO_TRY(location, co_await locate_with_attributes(call.client, path, *wanted, attributes));
     out.request.location = std::move(location);
   }
