@@ -97,10 +97,17 @@ class StepEffect {
            fmt::format("left blocks that survive {} losses instead of {}", new_->losses, least));
     if (setting(Setting::kEncryption, directory_of(path_)).least == 0) return;
     if (kept != nullptr && kept->appending) return;
-    demand(
-        "encryption",
-        !step_.is_native_append() && new_->plain_bytes <= (kept == nullptr ? 0 : kept->plain_bytes),
-        "stored plain bytes in an encrypted directory");
+    const uint64_t had = kept == nullptr ? 0 : kept->plain_bytes;
+    demand("encryption",
+           !step_.is_native_append() && (new_->plain_bytes <= had || (had > 0 && fills_holes())),
+           "stored plain bytes in an encrypted directory");
+  }
+
+  // A plain inline file stores its holes as zeros, which reveal no more than the holes would.
+  bool fills_holes() const {
+    if (new_->losses != kAnyLosses || new_->plain_bytes != new_->length) return false;
+    if (step_.action != Action::kCopyRange) return step_.action == Action::kTruncate;
+    return source_ == nullptr || source_->plain_bytes < source_->length;
   }
 
   // A native append reaches the metadata only when its block is sealed.

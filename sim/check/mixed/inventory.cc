@@ -60,12 +60,23 @@ class OwnedRows {
   std::vector<std::pair<metadata::SlotRange, const metadata::BTreeView*>> groups_;
 };
 
+// The log of a file need survive only one loss until its conversion; that of a pack has all its
+// replicas. A block is weaker from the moment that a conversion has decided so.
+uint32_t losses_of_block(const OwnedRows& rows, const metadata::BlockRow& block) {
+  uint32_t losses = block.policy.parity_shards();
+  if (block.has_log()) {
+    const auto owner = rows.file(block.append->file);
+    const uint32_t target = block.append->target.parity_shards();
+    losses = losses == 0 || (owner && owner->pack) ? std::min(losses, target) : target;
+  }
+  if (!block.converts_to || block.unchecked_from) return losses;
+  return std::min(losses, block.converts_to->parity_shards());
+}
+
 void add_storage(const OwnedRows& rows, const metadata::FileRow& row, Item& item) {
   for (const metadata::Extent& extent : row.extents) {
     const auto block = rows.read<metadata::BlockRow>(metadata::key::block(extent.block));
-    item.losses = std::min(item.losses, block ? block->policy.parity_shards() : 0);
-    if (block && block->has_log())
-      item.losses = std::min(item.losses, block->append->target.parity_shards());
+    item.losses = std::min(item.losses, block ? losses_of_block(rows, *block) : 0);
   }
   if (row.pieces.empty() && row.segments.empty()) item.plain_bytes += row.stored_length();
   for (const metadata::Piece& piece : row.pieces) {

@@ -30,6 +30,7 @@ class LastingRules {
         check_fixed(item, later.inventory->version(item.path, item.version));
     for (const Item& item : later.inventory->items) {
       absent_at_.try_emplace({item.path, item.version}, earlier.when);
+      if (item.appending) appended_.emplace(item.path, item.version);
       if (!item.noncurrent) continue;
       check_retention(item);
       demand("fixed_version", !item.linked, "the noncurrent version {} of {} is a hard link",
@@ -37,11 +38,13 @@ class LastingRules {
     }
   }
 
-  // A version that a native client appends to stays unfinished until it is replaced.
+  // A version that a native client appends to stays unfinished until it is replaced. So does a
+  // file that enters the bucket with an open append block.
   void check_settled(const Sighting& last) {
     time_ = {last.when, last.when};
     for (const Item& item : last.inventory->items)
-      if (std::ranges::none_of(journal_.steps, [&](const Step& step) {
+      if (!appended_.contains({item.path, item.version}) &&
+          std::ranges::none_of(journal_.steps, [&](const Step& step) {
             return step.is_native_append() && step.path == item.path;
           }))
         check_retention(item);
@@ -145,6 +148,7 @@ class LastingRules {
   Interval time_;
   std::map<VersionName, Instant> absent_at_;  // the last time before it appeared
   std::set<VersionName> finished_;
+  std::set<VersionName> appended_;
   std::map<std::string, const Step*> by_etag_;
   std::map<std::tuple<std::string, std::string, int64_t, uint64_t>, const Step*> by_version_;
 };

@@ -128,6 +128,20 @@ TEST_CASE("a put must not leave plain bytes in an encrypted directory") {
   });
 }
 
+TEST_CASE("a plain inline file in an encrypted directory may grow by a hole, but not by data") {
+  check_forgery("encryption", [](ForgedJournal& run, bool faulty) {
+    Item& file = run.new_file(kForgedFile);
+    file.plain_bytes = 1;
+    run.put(1);
+    run.set(Setting::kEncryption, "/b/p", 1);
+    const size_t handle = run.open();
+    file.plain_bytes = file.length = 2;
+    file.modified = run.soon();
+    run.add(faulty ? Step{.action = Action::kAppend, .handle = handle, .records = {2}}
+                   : Step{.action = Action::kTruncate, .handle = handle, .count = 2});
+  });
+}
+
 TEST_CASE("a put must keep the mode of the file that it replaces") {
   check_forgery("owner", [](ForgedJournal& run, bool faulty) {
     run.new_file(kForgedFile).mode = 0600;
@@ -192,6 +206,17 @@ TEST_CASE("a version must get the default retention when it is replaced or aband
     run.set(Setting::kRetention, "/b", 1);
     forge_two_versions(run, true);
     run.journal.settled = faulty;
+  });
+}
+
+TEST_CASE("a file that enters a bucket with an open append block is an unfinished version") {
+  check_forgery("retention", [](ForgedJournal& run, bool faulty) {
+    run.set(Setting::kRetention, "/b", 1);
+    run.new_file(kForgedFile, "1").appending = !faulty;
+    run.add({.action = Action::kRename, .source = "/c/p/x"}, Ending::kUnknown);
+    run.files.items[0].appending = false;
+    run.put(1, Ending::kFailed);
+    run.journal.settled = true;
   });
 }
 
