@@ -164,6 +164,7 @@ class StepEffect {
            "made a hard link across the boundary of a bucket or a quota");
   }
 
+  // A version that began while versioning was suspended has no id that a commit could renew.
   void check_versions(Authors& authors) {
     if (setting(Setting::kVersioning, bucket_of(path_)).least != kVersionsOn) return;
     if (new_ != nullptr) authors.try_emplace({path_, new_->version}, &step_);
@@ -180,7 +181,8 @@ class StepEffect {
           fmt::format("did not keep version {}", old_->version));
     if (author != nullptr && author->handle == step_.handle && step_.number == author->number + 1 &&
         step_.ended < journal_.steps[*step_.handle].began + kBriefly)
-      demand("one_version", kept == nullptr, "made a second version for one open");
+      demand("one_version", kept == nullptr || (kept == new_ && kept->version == kUnversioned),
+             "made a second version for one open");
   }
 
   void check_trash(const Timeline& trash) {

@@ -220,6 +220,20 @@ TEST_CASE("a file that enters a bucket with an open append block is an unfinishe
   });
 }
 
+TEST_CASE("one open may go on in the version without an id, but must not leave it behind") {
+  check_forgery("one_version", [](ForgedJournal& run, bool faulty) {
+    run.new_file(kForgedFile);
+    const size_t handle = run.open();
+    run.set(Setting::kVersioning, "/b", kVersionsOn);
+    run.files.items[0].modified = run.soon();
+    run.write(handle, 1);
+    run.files.items[0].modified = run.soon();
+    run.files.items[0].noncurrent = faulty;
+    if (faulty) run.new_file(kForgedFile, "1").file = InodeId(1);
+    run.write(handle, 2);
+  });
+}
+
 TEST_CASE("a noncurrent version must keep its bytes, and a retained version must stay") {
   check_forgery("version_bytes", [](ForgedJournal& run, bool faulty) {
     forge_two_versions(run, false);
