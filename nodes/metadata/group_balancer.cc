@@ -24,6 +24,14 @@ constexpr Duration kLookAfterGroupsEvery = 1s;
 constexpr Duration kPauseAfterGroupChange = 3s;
 constexpr Duration kUntilNextSplit = 1s;
 constexpr Duration kGroupChangeLimit = 1500ms;
+constexpr Duration kLookForTurnToMove = 20ms;
+
+std::vector<raft::Member> voters_in_status(const proto::GroupStatus& status) {
+  std::vector<raft::Member> voters;
+  for (const proto::GroupMember& member : status.members())
+    voters.push_back({NodeId(member.node()), StoreId(member.store())});
+  return voters;
+}
 
 const GroupLayout::Group* find_group(const GroupLayout& layout, uint32_t id) {
   const auto found = std::ranges::find(
@@ -67,8 +75,7 @@ GroupLayout GroupBalancer::layout() const {
     GroupLayout::Group& group = out.groups.emplace_back();
     group.slots = {static_cast<uint16_t>(status.group()),
                    static_cast<uint16_t>(status.last_slot())};
-    for (const proto::GroupMember& member : status.members())
-      group.voters.push_back({NodeId(member.node()), StoreId(member.store())});
+    group.voters = voters_in_status(status);
     for (const uint32_t node : status.silent_members()) group.silent.emplace(node);
     group.leader = NodeId(status.leader());
     group.rows = status.rows();
@@ -134,7 +141,7 @@ Task<> GroupBalancer::look_after() {
     co_return;
   const ServerSets sets = sets_for(now);
   const std::vector<GroupMove> moves = needed_moves(now, sets);
-  for (const GroupMove& needed : moves) (void)co_await move(needed);
+  for (const GroupMove& needed : moves) (void)co_await move(needed, &now);
   if (!moves.empty()) co_return;
   for (const auto& [group, leader] : handovers(now)) {
     proto::GroupRequest request;
@@ -149,7 +156,7 @@ Task<> GroupBalancer::look_after() {
   // A server may lack its key only for a moment, and must not lose its groups for that.
   const bool keyed = std::ranges::includes(now.dead, now.keyless);
   if (auto better = keyed ? improving_move(now, sets) : std::nullopt)
-    (void)co_await move(*std::move(better));
+    (void)co_await move(*std::move(better), &now);
   else if (const auto at = split_due(now, options_); at && now.silent.empty())
     (void)co_await split(*at);
   else
@@ -178,7 +185,31 @@ Survival GroupBalancer::survival(const std::vector<raft::Member>& servers) const
   return out;
 }
 
-Task<Result<void>> GroupBalancer::move(GroupMove move) {
+// A plan may be older than an operator's move, and must not undo it. So the moves of a group take
+// turns, and a planned move first checks that the group still has the voters that the plan saw.
+Task<Result<void>> GroupBalancer::move(GroupMove move, const GroupLayout* planned_from) {
+  const GroupId group = move.group;
+  while (env_.now() < moving_until_[group]) co_await env_.sleep(kLookForTurnToMove);
+  const Instant until = moving_until_[group] = env_.now() + 2 * kGroupChangeLimit;
+  Result<void> done;
+  if (planned_from != nullptr)
+    done = co_await check_voters(group, find_group(*planned_from, group.value)->voters);
+  if (done && moving_until_[group] == until) done = co_await send_move(std::move(move));
+  if (moving_until_[group] == until) moving_until_.erase(group);
+  co_return done;
+}
+
+Task<Result<void>> GroupBalancer::check_voters(GroupId group, std::vector<raft::Member> expected) {
+  proto::GroupRequest request;
+  request.set_status(true);
+  CO_TRY(answer, co_await directory_.ask(group, std::move(request), kGroupChangeLimit));
+  proto::GroupStatus status;
+  CO_TRY_VOID(rpc::parse(answer, status));
+  if (voters_in_status(status) == expected) co_return Result<void>();
+  co_return fail(Code::kUnavailable, "group {} has moved meanwhile", group);
+}
+
+Task<Result<void>> GroupBalancer::send_move(GroupMove move) {
   env_.log().info("group {} moves to {}", move.group, names(move.voters));
   proto::GroupRequest request;
   for (const raft::Member& voter : move.voters) {

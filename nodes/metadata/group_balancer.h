@@ -59,7 +59,9 @@ class GroupBalancer {
   bool may_narrow(const GroupLayout& now) const;
   Task<> look_after();
   Task<Result<void>> split(Slot at);
-  Task<Result<void>> move(GroupMove move);
+  Task<Result<void>> move(GroupMove move, const GroupLayout* planned_from = nullptr);
+  Task<Result<void>> check_voters(GroupId group, std::vector<raft::Member> expected);
+  Task<Result<void>> send_move(GroupMove move);
   Task<Result<rpc::Reply>> change(rpc::Call call);
   Task<Result<void>> split_as_asked(Request request, Reply& reply);
   Task<Result<void>> move_as_asked(Request request, Reply& reply);
@@ -77,6 +79,7 @@ class GroupBalancer {
   std::optional<ChosenSets> chosen_;
   Term term_;  // in which silent_since_ was gathered
   std::map<raft::Member, Instant> silent_since_;
+  std::map<GroupId, Instant> moving_until_;  // the limit of the call of move() that has its turn
   Instant splits_until_;
   Instant paused_until_;  // no automatic split or move starts before this time
 };
