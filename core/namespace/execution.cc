@@ -1,6 +1,7 @@
 #include "core/namespace/execution.h"
 
 #include <algorithm>
+#include <variant>
 
 #include "core/namespace/partition/alone.h"
 #include "core/namespace/partition/distribution.h"
@@ -75,6 +76,15 @@ Result<> check_read_sets(const Transaction& transaction) {
   return {};
 }
 
+// No row of this group need change by a count. The block stays if it has another file by now.
+void forget_counted_cut(Tables& tables, const Operation& operation) {
+  const auto* counted = std::get_if<CountLiveBytes>(&operation);
+  if (counted == nullptr) return;
+  const RewriteIndex::Queue& cuts = tables.rewrites().queue(RewriteReason::kCut);
+  const auto cut = cuts.find({0, counted->block.value});
+  if (cut != cuts.end() && cut->second.file == counted->file) tables.note_cut(counted->block, {});
+}
+
 Response decide(Tables& tables, const EntryContext& entry, const Command& command) {
   TRY(transaction, unpack<Transaction>(command.transaction));
   if (transaction.referral) return *transaction.referral;
@@ -90,6 +100,7 @@ Response decide(Tables& tables, const EntryContext& entry, const Command& comman
                   operation_name(command.operation));
   }
   tables.install(done.writes.own);
+  if (done.response) forget_counted_cut(tables, command.operation);
   raise_order(tables, entry.index, done.order);
   if (tables.shares_work()) raise_stamp_clock(tables, done.clock);
   if (!done.writes.others.empty())

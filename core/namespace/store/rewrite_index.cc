@@ -1,9 +1,11 @@
 #include "core/namespace/store/rewrite_index.h"
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/namespace/store/groups/cut_blocks.h"
 #include "core/namespace/store/stored_rows.h"
 
 namespace dogfs::metadata {
@@ -26,6 +28,22 @@ std::span<const Extent> tiny_run(std::span<const Extent> extents) {
   return {};
 }
 
+std::vector<BlockId> cut_blocks(const BTreeView& rows, const FileRow& file, bool with_foreign) {
+  if (!file.readable() && file.state != FileState::kSpan) return {};
+  uint64_t whole = 0;
+  if (const auto settings = with_foreign ? rows.find(key::settings()) : std::nullopt)
+    whole = file.block_bytes != 0 ? file.block_bytes
+                                  : must_decode<SettingsRow>(*settings).settings.block_bytes;
+  std::vector<BlockId> cut;
+  for (const Extent& extent : file.extents) {
+    const auto block = rows.find(key::block(extent.block));
+    if (block && peek_pack_block(*block)) continue;
+    if (extent.length < (block ? must_decode<BlockRow>(*block).length : whole))
+      cut.push_back(extent.block);
+  }
+  return cut;
+}
+
 bool RewriteIndex::contains(RewriteReason reason, uint64_t id) const {
   if (reason != RewriteReason::kSparse) return queue(reason).contains({0, id});
   const auto found = counted_.find(BlockId(id));
@@ -43,8 +61,9 @@ void RewriteIndex::note(RewriteReason reason, Key key, int sign, const Candidate
   sign > 0 ? void(queue.insert_or_assign(key, candidate)) : void(queue.erase(key));
 }
 
+// Without a file, the block leaves the queue.
 void RewriteIndex::note_cut(BlockId block, FileHandle file) {
-  note(RewriteReason::kCut, {0, block.value}, 1, {{}, file});
+  note(RewriteReason::kCut, {0, block.value}, file.file ? 1 : -1, {{}, file});
 }
 
 void RewriteIndex::account(const key::Parsed& key, std::string_view value, int sign, LogIndex now) {
@@ -128,11 +147,7 @@ void RewriteIndex::account_file(FileHandle file, std::string_view value, int sig
 void RewriteIndex::find_cuts(const BTreeView& rows) {
   const auto look_at = [&](FileHandle file, std::string_view value) {
     const auto row = must_decode<FileRow>(value);
-    for (const Extent& extent : row.extents) {
-      const auto block = rows.find(key::block(extent.block));
-      if (block && !peek_pack_block(*block) && extent.length < must_decode<BlockRow>(*block).length)
-        note_cut(extent.block, file);
-    }
+    for (const BlockId block : cut_blocks(rows, row, row.changes > 0)) note_cut(block, file);
   };
   std::vector<FileHandle> sharers;
   for (auto at = rows.seek(""); at.valid(); at.next()) {

@@ -71,7 +71,8 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
         release_extents(tables, entry, holder.file, {{.block = id}}, ReferredBlocks({}), waste);
     // Mutant M3400: a block with overwritten bytes never enters the list of sparse blocks.
     if (kept.extents == 0 || !is_split || row.pack || MUTANT("M3400")) continue;
-    if (row.append || !count_live_bytes(tables, id, {})) note_cut_block(tables, id, {});
+    if (row.append || !count_live_bytes(tables, id, {}))
+      note_cut_block(tables, id, block.has.begin()->first);
   }
 }
 

@@ -285,7 +285,19 @@ Response apply(Tables& tables, const EntryContext& entry, const MoveBytes& opera
 }
 
 Response apply(Tables& tables, const EntryContext&, const CountLiveBytes& operation) {
-  count_live_bytes(tables, operation.block, operation.file);
+  const BlockId id = operation.block;
+  const auto block = tables.block(id);
+  const std::vector<FileHandle> files = countable_files(tables, id, operation.file);
+  if (files.empty() && block && block->shared && !block->pack && tables.first_referrer(id, {}))
+    return fail(Code::kPrecondition, "the live bytes of block {} cannot be counted now", id);
+  const auto has_part = [&](FileHandle file) {
+    const FileRow row = *tables.file(file);
+    return std::ranges::any_of(row.extents, [&](const Extent& extent) {
+      return extent.block == id && extent.length < block->length;
+    });
+  };
+  if (std::ranges::any_of(files, has_part)) count_live_bytes(tables, id, operation.file);
+  if (!files.empty()) tables.note_cut(id, {});
   return Done{};
 }
 

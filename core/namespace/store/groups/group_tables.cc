@@ -11,6 +11,7 @@
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/users_directory.h"
+#include "core/namespace/store/groups/cut_blocks.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/hidden_names.h"
@@ -42,6 +43,18 @@ Naming naming_at_top(std::string_view name, bool shares_work) {
   if (name == kPacksDirectory.substr(1)) return Naming::kNumbered;
   if (name == kUsersDirectory.substr(1)) return Naming::kEverywhere;
   return may_be_bucket(name) ? Naming::kStriped : Naming::kAtHome;
+}
+
+// A transaction notes its cuts only in its view, so each group finds them again in the written
+// rows. From kAgingVersion on, the transaction has counted the blocks of other groups itself.
+void note_installed_cuts(Tables& tables, const RowWrite& write) {
+  if (key::tag_of(write.key) != Tag::kFile || !write.value || !peek_changed(*write.value)) return;
+  const FileHandle file = file_in(*key::parse(write.key));
+  const bool with_foreign =
+      tables.owns(file.file) && tables.settings().settings.cluster_version < kAgingVersion;
+  for (const BlockId block :
+       cut_blocks(tables.rows(), *decode<FileRow>(*write.value), with_foreign))
+    tables.note_cut(block, file);
 }
 
 }  // namespace
@@ -378,6 +391,7 @@ class Tables::Installation {
 void Tables::install(const std::vector<RowWrite>& writes) {
   Installation(*this, writes).run();
   for (const RowWrite& write : writes) {
+    note_installed_cuts(*this, write);
     const SharedDirectory* mark = shared(InodeId(key::id_of(write.key)));
     const bool of_root = InodeId(key::id_of(write.key)) == kRootDirectory;
     const bool of_users = key::tag_of(write.key) == Tag::kFile &&

@@ -190,7 +190,7 @@ void RewritePlanner::plan(Reason reason, const Moment& moment, metadata::RowBudg
     if (busy_.contains(source)) continue;
     const auto rest = rests_.find(source);
     if ((rest == rests_.end() || rest->second.until <= moment.now) &&
-        moment.tables.owns_slot(slot_of(BlockId(at->first.id))))
+        (reason == Reason::kCut || moment.tables.owns_slot(slot_of(BlockId(at->first.id)))))
       consider(reason, at->first.id, at->second, moment, plan);
     round.visited += busy_.contains(source) ? 0 : 1;
   }

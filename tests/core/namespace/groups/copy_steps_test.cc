@@ -1,4 +1,5 @@
 // Copies that take several log entries, in one group and between groups.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
@@ -101,19 +102,21 @@ TEST_CASE("an early step of a user's copy leaves the owner of the replaced file"
   CHECK((it.fs.machine.stat("/copy")->inode == before.inode));
 }
 
-void put_many_blocks(GroupsFixture& fs, const std::string& path, uint64_t blocks) {
+void put_many_blocks(GroupsFixture& fs, const std::string& path, uint64_t blocks,
+                     uint64_t each = 1) {
   const auto started = std::get<UploadStarted>(fs.ask(StartUpload{.path = path}).value());
-  const std::vector<uint64_t> lengths(std::min<uint64_t>(blocks, limits::kBlocksPerAllocation), 1);
+  const std::vector<uint64_t> lengths(std::min<uint64_t>(blocks, limits::kBlocksPerAllocation),
+                                      each);
   for (uint64_t offset = 0; offset < blocks; offset += lengths.size()) {
     const Reply placed =
-        fs.ask(AllocateBlocks{started.file, started.epoch, offset, lengths}).value();
+        fs.ask(AllocateBlocks{started.file, started.epoch, offset * each, lengths}).value();
     CommitBlocks commit{started.file, started.epoch, {}};
     for (const PlacedBlock& block : std::get<BlocksAllocated>(placed).blocks)
       commit.blocks.push_back(ClusterFixture::committed(block, block.shards.size()));
     REQUIRE(fs.ask(commit));
   }
-  REQUIRE(fs.ask(
-      Publish{.file = started.file, .epoch = started.epoch, .path = path, .length = blocks}));
+  REQUIRE(fs.ask(Publish{
+      .file = started.file, .epoch = started.epoch, .path = path, .length = blocks * each}));
 }
 
 // A key of the striped bucket /b, other than `taken`, whose name is in this group.
@@ -123,6 +126,40 @@ std::string key_in_group(const GroupsFixture& fs, GroupId group, const std::stri
     const std::string key = fmt::format("k{}", i);
     if (key != taken && fs.owner_of(stripe_slot({}, bucket, key)) == group) return key;
   }
+}
+
+TEST_CASE("a block that a transaction cut before the upgrade is counted, and a whole one is not") {
+  GroupsFixture fs(kAgingVersion - 1);
+  const GroupId other = fs.split(kRootGroup);
+  REQUIRE(fs.ask(MakeDirectory{.path = "/b"}));
+  const std::string from = "/b/" + key_in_group(fs, kRootGroup);
+  const std::string to = "/b/" + key_in_group(fs, other);
+  put_many_blocks(fs, from, 2, 1000);
+  SUBCASE("renamed") {
+    REQUIRE(fs.ask(Rename{.from = from, .to = to}));
+    REQUIRE(fs.ask(Truncate{to, 1100}));
+  }
+  SUBCASE("copied") {
+    REQUIRE(fs.ask(Copy{.from = from, .to = to}));
+    REQUIRE(fs.ask(Truncate{from, 0}));
+    REQUIRE(fs.ask(Truncate{to, 1100}));
+    SUBCASE("with the index as it is") {}
+    SUBCASE("with a rebuilt index") { fs.split(other); }
+  }
+  REQUIRE(fs.lead(kRootGroup, SetClusterVersion{kAgingVersion}));
+  uint64_t live = 0;
+  const RewriteIndex& index = fs.groups.at(kRootGroup).tables().rewrites();
+  for (const auto& [group, state] : fs.groups) {
+    const RewriteIndex::Queue& cuts = state.tables().rewrites().queue(RewriteReason::kCut);
+    for (const auto& [key, cut] : RewriteIndex::Queue(cuts)) {
+      REQUIRE(fs.lead(group, CountLiveBytes{BlockId(key.id), cut.file}));
+      live = std::max(live, index.live_bytes(BlockId(key.id)));
+    }
+    CHECK(cuts.empty());
+  }
+  CHECK_EQ(live, 100);
+  CHECK_EQ(index.dead_bytes(), 900);
+  fs.check();
 }
 
 TEST_CASE("an object of more blocks than an entry shares moves to another group in few rounds") {
