@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/groups/cut_blocks.h"
 #include "core/namespace/store/stored_rows.h"
 
@@ -144,10 +145,15 @@ void RewriteIndex::account_file(FileHandle file, std::string_view value, int sig
 }
 
 // The copy of a cut file counts no changes, so it is found by its referrer rows.
+// Each block of another group costs a transaction, which is spent only once, for the upgrade.
 void RewriteIndex::find_cuts(const BTreeView& rows) {
+  const auto settings = rows.find(key::settings());
+  const bool awaits_upgrade =
+      settings && must_decode<SettingsRow>(*settings).settings.cluster_version < kAgingVersion;
   const auto look_at = [&](FileHandle file, std::string_view value) {
     const auto row = must_decode<FileRow>(value);
-    for (const BlockId block : cut_blocks(rows, row, row.changes > 0)) note_cut(block, file);
+    for (const BlockId block : cut_blocks(rows, row, awaits_upgrade && row.changes > 0))
+      note_cut(block, file);
   };
   std::vector<FileHandle> sharers;
   for (auto at = rows.seek(""); at.valid(); at.next()) {

@@ -159,6 +159,9 @@ TEST_CASE("a block that a transaction cut before the upgrade is counted, and a w
   }
   CHECK_EQ(live, 100);
   CHECK_EQ(index.dead_bytes(), 900);
+  fs.split(other);  // rebuilds the index, as a restart does
+  for (const auto& [group, state] : fs.groups)
+    CHECK(state.tables().rewrites().queue(RewriteReason::kCut).empty());
   fs.check();
 }
 
