@@ -53,6 +53,7 @@ Task<Result<void>> read_with_own_signature(Stage& stage) {
 Task<Result<void>> read_other_block(Stage& stage) {
   CO_TRY(other, co_await stage.whole("other"));
   CO_TRY(block, co_await stage.whole());
+  if (other.block == block.block) co_return fail(Code::kUnavailable, "the files share a block");
   for (LocatedShard shard : other.shards) {
     const auto own = std::ranges::find(block.shards, shard.node, &LocatedShard::node);
     if (own == block.shards.end()) continue;
@@ -78,7 +79,10 @@ Task<Result<void>> read_outside(Stage& stage, std::string kind, LocatedBlock blo
 
 Task<Result<void>> read_behind_cut(Stage& stage) {
   CO_TRY(block, co_await stage.part());
-  co_return co_await read_outside(stage, "capability_of_other_range", block, block.length);
+  // Compaction may have moved the part to any place in another block.
+  const uint64_t end = block.block_offset + block.length;
+  co_return co_await read_outside(stage, "capability_of_other_range", block,
+                                  end < block.block_length ? end : block.block_offset - 1);
 }
 
 Task<Result<void>> read_neighbour_in_pack(Stage& stage) {
