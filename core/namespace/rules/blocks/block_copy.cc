@@ -6,8 +6,10 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/blocks/packs.h"
+#include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/pins.h"
@@ -21,6 +23,17 @@ bool begins_with(const std::vector<Extent>& all, const std::vector<Extent>& firs
     return a.block == b.block && a.block_offset == b.block_offset && a.length == b.length;
   };
   return std::ranges::mismatch(all, first, same_bytes).in2 == first.end();
+}
+
+// A conversion may have passed the copy's name for the last time, and not yet its source.
+placement::Policy policy_of_copy_in(const Tables& tables, InodeId home, placement::Policy source) {
+  if (tables.settings().settings.cluster_version < kAgingVersion) return source;
+  const placement::Policy demanded = layout_in(tables, home).policy;
+  if (demanded == source || demanded.is_weaker_than(source) || source.is_weaker_than(demanded))
+    return source;
+  for (const InodeId above : directories_from(tables, home))
+    if (const auto row = tables.directory(above); row && row->conversion) return demanded;
+  return source;
 }
 
 }  // namespace
@@ -79,7 +92,7 @@ BlockCopy::Copied BlockCopy::finish(InodeId home, std::string_view name) {
   FileRow row = row_;
   detach_copy(tables_, row);
   row.modified = entry_.wall;
-  row.policy = weakest_policy(tables_, row.policy, extents());
+  row.policy = policy_of_copy_in(tables_, home, weakest_policy(tables_, row.policy, extents()));
   const FileHandle file = share(home, name, row);
   return {file, std::move(row)};
 }

@@ -80,7 +80,7 @@ Result<BlockRow> filled_block(const Tables& tables, const MoveBytes& operation) 
   return *std::move(block);
 }
 
-// False: the source is gone, or is being converted.
+// False: the source is gone, is being converted, or is to have another storage policy.
 Result<bool> may_move_into(const Tables& tables, const BlockRow& target, const MovedRange& range) {
   const auto within = [&](uint64_t offset, uint64_t end) {
     return range.length > 0 && range.length <= end && offset <= end - range.length;
@@ -92,7 +92,7 @@ Result<bool> may_move_into(const Tables& tables, const BlockRow& target, const M
   if (range.from) {
     const auto source = tables.block(range.from);
     if (!source || source->state != BlockState::kSealed || source->append ||
-        target.policy.is_weaker_than(source->destined_policy()))
+        target.policy != source->destined_policy())
       return false;
     needed = shards_to_replace(tables, *source, target.policy);
   }

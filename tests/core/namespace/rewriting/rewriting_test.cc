@@ -299,6 +299,36 @@ TEST_CASE("rows from before a recoding adopt its shards, and never order them de
   CHECK_EQ(fs.row(block).policy.text(), "rs-4-2");
 }
 
+TEST_CASE("a copy that a conversion does not visit has the new storage policy") {
+  Rewriting fs;
+  fs.set_policy("/a", "rep-3");
+  fs.done(fs.make_directory("/a/passed", true));
+  fs.done(fs.put("/a/f", {10}));
+  const auto policy_of_copy = [&](const std::string& path) {
+    fs.done(fs.ask(Copy{.from = "/a/f", .to = path}));
+    return fs.machine.stat(path)->policy.text();
+  };
+  fs.set_policy("/a", "rs-2-2");
+  CHECK_EQ(policy_of_copy("/a/before"), "rep-3");
+  fs.done(fs.ask(ConvertTree{"/a"}));
+  CHECK_EQ(policy_of_copy("/outside"), "rep-3");
+  CHECK_EQ(policy_of_copy("/a/passed/unmarked"), "rs-2-2");
+  CHECK(fs.step("/a").waiting);
+  fs.recode(fs.block_of("/a/f").block);
+  CHECK_EQ(policy_of_copy("/a/passed/recoded"), "rs-2-2");
+}
+
+TEST_CASE("a move that was planned before a mark does not undo the conversion") {
+  Rewriting fs;
+  fs.set_policy("/a", "rs-4-2");
+  fs.done(fs.put("/a/f", {1000}));
+  fs.done(fs.ask(Truncate{"/a/f", 100}));
+  const MoveBytes move = fs.copy_of({{fs.file_of("/a/f"), fs.block_of("/a/f").block, 0, 100}});
+  fs.set_policy("/a", "rs-2-2");
+  fs.step("/a");
+  CHECK_EQ(fs.moved(move), 0u);
+}
+
 TEST_CASE("a conversion that was started again is not ended by the earlier run") {
   Rewriting fs;
   fs.done(fs.ask(ConvertTree{"/", 5}));
