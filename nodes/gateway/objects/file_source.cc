@@ -18,7 +18,29 @@ void FileSource::expect(std::string bucket, const metadata::ObjectVersion& objec
   name_ = {{std::move(bucket)}, object.key};
   etag_ = object.etag;
   length_ = object.length;
+  changes_ = object.changes;
+  modified_ = object.modified;
   was_appending_ = object.appending;
+}
+
+Task<Result<bool>> FileSource::has_expected_bytes() {
+  CO_TRY(now, co_await client_.ask_objects<metadata::ObjectFound>(metadata::ObjectQuery{name_}));
+  if (const auto& object = now.object; object && object->file == file_) {
+    // Appends change the ETag, and no byte of the range.
+    if (was_appending_) co_return metadata::etag_at_length(object->etag, length_) == etag_;
+    co_return object->etag == etag_ || object->appending;
+  }
+  if (was_appending_) co_return true;
+  // A mount can write to a file that has lost its name. Servers without this query have no mounts.
+  const auto found = co_await client_.ask_objects<metadata::InodeFound>(
+      metadata::InodeQuery{.inode = {file_, {}}});
+  if (!found && !found.error().is(Code::kUnsupported) && !found.error().is(Code::kInvalid))
+    co_return fail(found.error());
+  if (!found || found->obstacle != metadata::Obstacle::kNone) co_return true;
+  // `changes` also counts new labels, which keep the time and the length.
+  const metadata::InodeStatus& status = found->status;
+  co_return status.changes == changes_ ||
+      (status.modified == modified_ && status.length == length_);
 }
 
 Task<Result<Buffer>> FileSource::read(size_t max) {
@@ -30,16 +52,8 @@ Task<Result<Buffer>> FileSource::read(size_t max) {
     if (!opened)
       co_return opened.error().is(Code::kNotFound) ? source_changed() : fail(opened.error());
     if (!etag_.empty()) {
-      CO_TRY(now,
-             co_await client_.ask_objects<metadata::ObjectFound>(metadata::ObjectQuery{name_}));
-      const auto& object = now.object;
-      if (object && object->file == file_) {
-        // Appends change the ETag, and no byte of the range.
-        const bool is_same = was_appending_
-                                 ? metadata::etag_at_length(object->etag, length_) == etag_
-                                 : object->etag == etag_ || object->appending;
-        if (!is_same) co_return source_changed();
-      }
+      CO_TRY(is_same, co_await has_expected_bytes());
+      if (!is_same) co_return source_changed();
     }
     opened_ = *std::move(opened);
   }

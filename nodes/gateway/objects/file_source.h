@@ -26,6 +26,8 @@ class FileSource final : public ByteSource {
   Task<Result<Buffer>> read(size_t max) override;
 
  private:
+  Task<Result<bool>> has_expected_bytes();
+
   Client& client_;
   const metadata::FileHandle file_;
   const std::string customer_key_;
@@ -33,6 +35,8 @@ class FileSource final : public ByteSource {
   uint64_t left_;
   metadata::ObjectName name_;
   uint64_t length_ = 0;  // of the expected object
+  uint64_t changes_ = 0;
+  WallTime modified_;
   bool was_appending_ = false;
   std::string etag_;                  // empty: any
   std::unique_ptr<OpenFile> opened_;  // by the first read

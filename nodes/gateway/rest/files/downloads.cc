@@ -7,6 +7,7 @@
 
 #include "core/http/date.h"
 #include "core/http/etag.h"
+#include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/path.h"
 #include "core/s3/signature.h"
 #include "nodes/gateway/http/download.h"
@@ -103,7 +104,15 @@ Task<Result<std::optional<metadata::FileLocation>>> locate_with_attributes(
   auto found = co_await inspect_with_tail(client, query);
   if (!found && !found.error().is(Code::kUnsupported) && !found.error().is(Code::kInvalid))
     co_return fail(found.error());
-  if (!found || !found->location) co_return std::nullopt;
+  if (!found) co_return std::nullopt;
+  if (found->obstacle != metadata::Obstacle::kNone) {
+    // The query hides the packs, which no mount can write to.
+    if (query.path.starts_with(fmt::format("{}/", metadata::kPacksDirectory)))
+      co_return std::nullopt;
+    co_return fail(Code::kNotFound, "there is no file or directory {}",
+                   metadata::shown(query.path));
+  }
+  if (found->status.is_directory()) co_return fail(refuse_directory(query.path).error());
   attributes.home = found->status.file.home;
   attributes.id = found->status.file.file;
   attributes.appending = found->status.appending;
