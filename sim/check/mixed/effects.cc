@@ -19,6 +19,18 @@ constexpr Duration kBriefly = 1s;
 // The isolated step that made each version, by its path and id.
 using Authors = std::map<std::pair<std::string, std::string>, const Step*>;
 
+bool replaces_file(const Step& step) {
+  return step.action >= Action::kPut && step.action <= Action::kCopy;
+}
+
+// Plain bytes that were sent before the directory was encrypted must be sent again.
+bool is_put_during_encryption_change(const Journal& journal, const Step& step) {
+  if (!replaces_file(step)) return false;
+  const Timeline::Bounds encrypts =
+      journal.during(Setting::kEncryption, directory_of(step.path), {step.began, step.ended});
+  return encrypts.least != encrypts.most;
+}
+
 class StepEffect {
  public:
   StepEffect(const Journal& journal, const Step& step, Tally& judged, Violations& violations)
@@ -66,7 +78,6 @@ class StepEffect {
     return found == step_.before->trash.end() ? nullptr : &*found;
   }
 
-  bool replaces() const { return step_.action >= Action::kPut && step_.action <= Action::kCopy; }
   bool moves() const { return step_.action >= Action::kRename && step_.action <= Action::kRestore; }
   bool stores() const {
     if (step_.action == Action::kCopyRange) return step_.count > 0;
@@ -89,7 +100,7 @@ class StepEffect {
   // The names of a file with hard links can be in directories with different settings.
   void check_storage() {
     if (new_->linked) return;
-    const Item* kept = replaces() ? nullptr : old_;
+    const Item* kept = replaces_file(step_) ? nullptr : old_;
     const uint64_t least = std::min<uint64_t>(setting(Setting::kLosses, directory_of(path_)).least,
                                               kept == nullptr ? kAnyLosses : kept->losses);
     const bool from_weaker = source_ != nullptr && source_->losses < least;
@@ -221,6 +232,7 @@ class StepEffect {
     const bool encrypts = setting(Setting::kEncryption, directory_of(path_)).most == 1;
     const bool versions = setting(Setting::kVersioning, bucket_of(path_)).most != kVersionsOff;
     switch (step_.action) {
+      case Action::kMultipart: return is_put_during_encryption_change(journal_, step_);
       case Action::kCopy: return linked || (encrypts && step_.via != Via::kS3);
       case Action::kRename: return linked || encrypts;
       case Action::kRestore: return old_ != nullptr || encrypts;
@@ -265,7 +277,8 @@ void check_effects(const Journal& journal, const Surroundings& surroundings, Tal
       StepEffect(journal, step, judged, violations).check(surroundings, authors);
     const bool must_work = (step.alone && step.began >= surroundings.calm_from) ||
                            (step.is_last_attempt && surroundings.durable);
-    if (must_work && step.ended != kNever && step.ending >= Ending::kFailed)
+    if (must_work && step.ended != kNever && step.ending >= Ending::kFailed &&
+        !is_put_during_encryption_change(journal, step))
       violations.add({.oracle = Oracle::kFileRules, .when = step.ended},
                      "service: {} failed in a healthy cluster", describe(step));
   }

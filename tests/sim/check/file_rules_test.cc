@@ -300,5 +300,19 @@ TEST_CASE("a step may fail only in an outage, and be refused only for a reason")
   });
 }
 
+TEST_CASE("encryption excuses a failed upload only if it can have begun during the upload") {
+  check_forgery("refusal", [](ForgedJournal& run, bool faulty) {
+    Timeline::Change& change = run.set(Setting::kEncryption, "/b/p", 1);
+    const Step& upload = run.add({.action = Action::kMultipart}, Ending::kRefused);
+    if (!faulty) change.confirmed = upload.ended;
+  });
+  check_forgery("service", [](ForgedJournal& run, bool faulty) {
+    run.surroundings.calm_from = Instant();
+    Timeline::Change& change = run.set(Setting::kEncryption, "/b/p", 1);
+    const Step& put = run.put(1, Ending::kFailed);
+    if (!faulty) change.confirmed = put.ended;
+  });
+}
+
 }  // namespace
 }  // namespace dogfs::sim::mixed
