@@ -99,8 +99,8 @@ struct OverwrittenDownloads {
 
   Cluster& cluster;
   std::string directory;
-  bool removes;  // the file, while the mount writes to it
-  std::map<std::string, std::set<std::string>> bodies = {};  // by ETag
+  bool removes;                                         // the file, while the mount writes to it
+  std::map<std::string, std::set<std::string>> bodies;  // by ETag
 };
 
 TEST_CASE("a download or a copy has the bytes of its ETag while a mount writes") {
@@ -108,7 +108,7 @@ TEST_CASE("a download or a copy has the bytes of its ETag while a mount writes")
     CAPTURE(directory);
     const RunOptions options;
     DrillStage stage(1, {}, true, options);
-    OverwrittenDownloads trial{stage.cluster(), directory, directory == "/.removed"};
+    OverwrittenDownloads trial{stage.cluster(), directory, directory == "/.removed", {}};
     stage.cluster().start();
     stage.world().run_for(5s);
     Host& gateway = stage.world().add_host("gateway", {});

@@ -122,7 +122,7 @@ Task<> mount_beside_client(Desk desk, CallsBesideClient calls, std::string& resu
 struct TwoMountTrial {
   SystemCall<std::string> (*calls)(Kernel& one, Kernel& other);
   std::string path = "/";
-  std::string result = {};
+  std::string result;
 };
 
 Task<> mount_other(Kernel& one, Kernel& other, TwoMountTrial& trial) {
@@ -157,12 +157,12 @@ std::string run_beside_client(CallsBesideClient calls) {
 }
 
 TEST_CASE("a mount that learns of another's write by its own close reads the new bytes") {
-  CHECK_EQ(run_on_two_mounts({close_behind_foreign_write, "/versions"}), "new");
+  CHECK_EQ(run_on_two_mounts({.calls = close_behind_foreign_write, .path = "/versions"}), "new");
 }
 
 TEST_CASE("a mount's own rename or link does not hide that another mount has moved the file") {
-  CHECK_EQ(run_on_two_mounts({rename_behind_foreign_rename}), "missing");
-  CHECK_EQ(run_on_two_mounts({link_before_foreign_rename}), "missing");
+  CHECK_EQ(run_on_two_mounts({.calls = rename_behind_foreign_rename}), "missing");
+  CHECK_EQ(run_on_two_mounts({.calls = link_before_foreign_rename}), "missing");
 }
 
 TEST_CASE("an open is not refused because of a file that has lost the name") {

@@ -1,5 +1,6 @@
 #pragma once
 // Which blocks a file has only a part of, as far as the rows of one group show it.
+// The function only reads rows; the rewriter's index (../rewrite_index.h) keeps its results.
 
 #include <vector>
 
