@@ -58,12 +58,18 @@ void Expiry::heard(const metadata::Command& command) {
 
 void Expiry::row_changed(const metadata::key::Parsed& key, std::string_view value, int sign) {
   if (sign < 0 || !in_term()) return;
+  // An entry that was undone may have written a row with this id. That sign is gone after the
+  // first look, and until then each write counts as the first.
+  const auto note_written = [this](auto& signs, auto id) {
+    Instant& last = signs.note(id, now());
+    if (!signs.looks.contains(id)) last = now();
+  };
   if (key.tag == metadata::Tag::kSession && !metadata::key::request_of(key.tail))
-    clients_.note(metadata::key::client_of(key.tail), now());
+    note_written(clients_, metadata::key::client_of(key.tail));
   if (key.tag != metadata::Tag::kFile) return;
   const metadata::FileHandle file{InodeId(key.id), metadata::key::file_of(key.tail)};
   if (metadata::peek_file_state(value) == metadata::FileState::kUpload)
-    uploads_.note(file, now());
+    note_written(uploads_, file);
   else if (changed_files_.size() < kChangedFilesMax)
     changed_files_.push_back(file);
   else

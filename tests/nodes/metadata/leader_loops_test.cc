@@ -44,13 +44,13 @@ class Leader {
 
   explicit Leader(Env& e) : env(e) {}
 
-  Task<> run(Script script) {
+  Task<> run(Script script, Duration lease) {
     auto opened = co_await RaftServer::open(env, group_of_one(), state_);
     REQUIRE(opened.has_value());
     raft_ = std::move(*opened);
     group.emplace(env, raft_->host(), state_);
     liveness.emplace(env, *group);
-    expiry.emplace(env, ExpiryOptions{.session_silence = 20s, .lease_silence = 5s}, *group);
+    expiry.emplace(env, ExpiryOptions{.session_silence = 20s, .lease_silence = lease}, *group);
     deletion.emplace(env, DeletionOptions{.grace = 10s}, *group);
     append_tasks.emplace(env, *group);
     rewrites.emplace(env, RewriteOptions{.sparse_for = 10s}, *group);
@@ -140,20 +140,41 @@ class Leader {
   RequestId request_;
 };
 
-Task<> leader_main(Env& env, Leader::Script script, bool& finished) {
+Task<> leader_main(Env& env, Leader::Script script, Duration lease, bool& finished) {
   Leader leader(env);
-  co_await leader.run(script);
+  co_await leader.run(script, lease);
   finished = leader.finished;
 }
 
-void play(Leader::Script script) {
+void play(Leader::Script script, Duration lease = 5s) {
   sim::World world(7);
   sim::Host& host = world.add_host("meta-1", {});
   bool finished = false;
-  host.set_main([&](Env& env) { return leader_main(env, script, finished); });
+  host.set_main([&](Env& env) { return leader_main(env, script, lease, finished); });
   host.boot();
   world.run_for(300s);
   CHECK(finished);
+}
+
+// Each round begins at another moment between two turns of the loop.
+Task<> name_uploads_early(Leader& leader) {
+  co_await leader.add_chunk_server(11);
+  const ClientId client =
+      std::get<ClientRegistered>(*co_await leader.must(RegisterClient{})).client;
+  const StartUpload start{.path = "/f"};
+  FileHandle file = std::get<UploadStarted>(*co_await leader.must(start, client)).file;
+  for (int round = 0; round < 10; ++round) {
+    file.file = file.file.next();
+    leader.expiry->heard({.operation = RenewLease{.file = file}});
+    co_await leader.hear_for(NodeId(11), 600ms);
+    co_await leader.must(start, client);
+    co_await leader.hear_for(NodeId(11), 5200ms);
+    CHECK(leader.group->state().tables().uploads().contains(file));
+  }
+}
+
+TEST_CASE("a lease lasts its whole time, even if its id was seen before it began") {
+  play(name_uploads_early, 5300ms);
 }
 
 Task<> silence(Leader& leader) {
