@@ -39,6 +39,20 @@ Task<> refuse_stand_ins(Desk desk) {
   }
 }
 
+// A run waits at least four times as long for `operations_min`.
+Instant catching_up_begins(const Scenario& scenario) {
+  if (!scenario.within_budget) return kNever;
+  return Instant(scenario.until + scenario.expect.heals_within / 2);
+}
+
+// Most operations on deep paths are rightly refused, so a few slow clients can miss
+// `operations_min` in a healthy cluster. They keep their mix, so the same acts must work.
+Workload catching_up(Workload load) {
+  load.depth = std::min(load.depth, 1U);
+  load.think /= 4;
+  return load;
+}
+
 }  // namespace
 
 Load::Load(const RunContext& run) : run_(run), machines_(run.machines), scenario_(run.scenario) {
@@ -88,8 +102,13 @@ bool Load::load_is_over(const Workload& load) const {
 Task<> Load::run_lane(Env& env, nodes::Client& shared, size_t index, uint32_t lane) {
   const Client& client = clients_[index];
   User user(machines_, env, shared, record_);
-  co_await ask_in_turn(user, *client.workload, client.number, env.random().fork("workload", lane),
-                       [&] { return load_is_over(*client.workload); });
+  const Workload& load = *client.workload;
+  const Instant late = catching_up_begins(scenario_);
+  co_await ask_in_turn(user, load, client.number, env.random().fork("workload", lane),
+                       [&] { return load_is_over(load) || machines_.now() >= late; });
+  if (load_is_over(load)) co_return;
+  co_await ask_in_turn(user, catching_up(load), client.number, env.random().fork("catch up", lane),
+                       [&] { return load_is_over(load); });
 }
 
 Task<> Load::checker_loop(Desk desk) {
