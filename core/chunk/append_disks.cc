@@ -78,9 +78,43 @@ Task<> AppendDisks::open_late(Nursery& children, size_t disk) {
 }
 
 AppendLogs* AppendDisks::holder(const ShardName& name) const {
-  for (size_t i = 0; i < logs_.size(); ++i)
-    if (logs_[i] && !disks_.failed(i) && logs_[i]->contains(name)) return logs_[i].get();
+  return holder_except(nullptr, name);
+}
+
+// A disk holds a log from the moment it begins to make it.
+AppendLogs* AppendDisks::holder_except(const AppendLogs* other, const ShardName& name) const {
+  for (size_t i = 0; i < logs_.size(); ++i) {
+    AppendLogs* logs = logs_[i].get();
+    if (logs == nullptr || logs == other || disks_.failed(i)) continue;
+    if (logs->contains(name) || logs->is_busy(name)) return logs;
+  }
   return nullptr;
+}
+
+Task<Result<AppendLogs*>> AppendDisks::sole_holder(ShardName name) {
+  for (;;) {
+    AppendLogs* first = holder(name);
+    if (first != nullptr && first->is_busy(name)) {
+      co_await first->wait_for_a_turn();
+      continue;
+    }
+    AppendLogs* second = holder_except(first, name);
+    if (first == nullptr || second == nullptr) co_return first;
+    const auto merged = co_await merge(*first, *second, name);
+    // Another caller may have merged them meanwhile.
+    if (!merged && first->contains(name) && second->contains(name)) co_return fail(merged.error());
+  }
+}
+
+// A file that cannot be read may be the longer one, so the other does not answer in its place.
+Task<Result<void>> AppendDisks::merge(AppendLogs& first, AppendLogs& second, ShardName name) {
+  for (AppendLogs* logs : {&second, &first}) {
+    const auto log = co_await logs->find(name);
+    if (log) continue;
+    if (!log.error().is(Code::kNotFound)) co_return fail(log.error());
+    co_return co_await logs->remove(name);
+  }
+  co_return co_await settle(first, second, name);
 }
 
 Error AppendDisks::not_here(const ShardName& name) const {
@@ -92,19 +126,20 @@ Error AppendDisks::not_here(const ShardName& name) const {
 }
 
 Task<Result<std::shared_ptr<AppendLog>>> AppendDisks::find(ShardName name) {
-  AppendLogs* logs = holder(name);
+  CO_TRY(logs, co_await sole_holder(name));
   if (logs == nullptr) co_return fail(not_here(name));
   co_return co_await logs->find(name);
 }
 
 std::shared_ptr<AppendLog> AppendDisks::find_at_once(const ShardName& name) {
   AppendLogs* logs = holder(name);
-  return logs == nullptr ? nullptr : logs->find_at_once(name);
+  if (logs == nullptr || holder_except(logs, name) != nullptr) return nullptr;
+  return logs->find_at_once(name);
 }
 
 Task<Result<std::shared_ptr<AppendLog>>> AppendDisks::find_or_create(AppendOrigin origin,
                                                                      uint64_t bytes) {
-  AppendLogs* logs = holder(origin.identity.name);
+  CO_TRY(logs, co_await sole_holder(origin.identity.name));
   if (logs == nullptr) {
     // One that is made now would stand for the one that is there.
     if (Error missing = not_here(origin.identity.name); missing.is(Code::kIo))
@@ -116,7 +151,7 @@ Task<Result<std::shared_ptr<AppendLog>>> AppendDisks::find_or_create(AppendOrigi
 }
 
 Task<Result<void>> AppendDisks::verify(ShardName name, AppendLog::Pause pause, bool may_doubt) {
-  AppendLogs* logs = holder(name);
+  CO_TRY(logs, co_await sole_holder(name));
   if (logs == nullptr) co_return fail(not_here(name));
   auto sound = co_await logs->verify(name, std::move(pause));
   if (!sound && may_doubt && doubt_ && !is_shortage(sound.error())) doubt_(name);
@@ -141,7 +176,11 @@ std::vector<ShardName> AppendDisks::names(size_t disk) const {
 Task<Result<void>> AppendDisks::remove(ShardName name) {
   AppendLogs* logs = holder(name);
   if (logs == nullptr) co_return fail(not_here(name));
-  co_return co_await logs->remove(name);
+  for (; logs != nullptr; logs = holder(name)) {
+    auto removed = co_await logs->remove(name);
+    if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
+  }
+  co_return Result<void>();
 }
 
 void AppendDisks::remove_on_return(const ShardName& name) {

@@ -56,6 +56,10 @@ class AppendDisks {
   AppendDisks(Env& env, Disks& disks) : env_(env), disks_(disks) {}
   // Null: none of the disks that work.
   AppendLogs* holder(const ShardName& name) const;
+  AppendLogs* holder_except(const AppendLogs* other, const ShardName& name) const;
+  // As holder(), once the log is not busy and has at most one file.
+  Task<Result<AppendLogs*>> sole_holder(ShardName name);
+  Task<Result<void>> merge(AppendLogs& first, AppendLogs& second, ShardName name);
   Task<> keep(Nursery& children);
   Task<> open_late(Nursery& children, size_t disk);
   Task<Result<void>> settle(AppendLogs& returned, AppendLogs& stand_in, ShardName name);

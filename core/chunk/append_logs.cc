@@ -130,6 +130,8 @@ Task<> AppendLogs::do_work(Work work, AppendOrigin origin, std::unique_ptr<Turn>
   turn.reset();
 }
 
+Task<> AppendLogs::wait_for_a_turn() { co_await idle_.wait(); }
+
 // Begins a log's life in memory.
 AppendLogs::Log AppendLogs::begin(ShardName name, std::shared_ptr<AppendLog> log) {
   if (children_ == nullptr) return fail(Code::kUnavailable, "this server is stopping");

@@ -61,6 +61,10 @@ class AppendLogs {
   // Those that could not be removed for sure are among them.
   bool contains(const ShardName& name) const { return logs_.contains(name); }
   std::vector<ShardName> names() const;
+  // Whether the log is being opened, made or removed. One that is being made is not yet contained.
+  bool is_busy(const ShardName& name) const { return busy_.contains(name); }
+  // Waits until some log is no longer busy.
+  Task<> wait_for_a_turn();
 
  private:
   class Turn;

@@ -349,5 +349,68 @@ TEST_CASE("append logs of a disk that returns catch up on the seals and deletion
             }));
 }
 
+// Runs the script while the logs run.
+DisksWorld::Script with_running_logs(std::function<Task<>(Env&, AppendDisks&)> script) {
+  return [script = std::move(script)](Env& env, Disks& disks, OwnDisks&) -> Task<> {
+    const auto logs = (co_await AppendDisks::open(env, disks)).value();
+    co_await nursery(env, [&](Nursery& children) -> Task<> {
+      children.spawn(logs->run());
+      co_await env.sleep(1ms);
+      co_await script(env, *logs);
+    });
+  };
+}
+
+Task<> ask_to_create_log(AppendDisks& logs) { CHECK(co_await logs.find_or_create(kOrigin, 1)); }
+
+TEST_CASE("an append log that many ask for at once is made on one disk") {
+  DisksWorld world;
+  world.run({"0", "1"}, with_running_logs([](Env& env, AppendDisks& logs) -> Task<> {
+              co_await nursery(env, [&](Nursery& children) {
+                for (int i = 0; i < 20; ++i) children.spawn(ask_to_create_log(logs));
+                return children.join();
+              });
+              CHECK_EQ(logs.names(0).size() + logs.names(1).size(), 1u);
+            }));
+}
+
+// Both disks get a file of each of two logs. Disk `longer` has the entries, the other the seals.
+Task<> make_twin_logs(Env& env, size_t longer) {
+  for (size_t disk = 0; disk < 2; ++disk) {
+    const auto logs = (co_await AppendLogs::open(env, std::to_string(disk), kCluster)).value();
+    co_await nursery(env, [&](Nursery& children) -> Task<> {
+      children.spawn(logs->run());
+      co_await env.sleep(1ms);
+      CHECK(co_await logs->find_or_create(origin_of(0xb4)));
+      const auto log = (co_await logs->find_or_create(kOrigin)).value();
+      if (disk != longer) CHECK(co_await log->seal(Epoch(3)));
+      const auto entries = draw_entries(kOrigin, 5, 1);
+      for (size_t i = 0; disk == longer && i < entries.size(); ++i)
+        CHECK(co_await log->append({entries[i].entry}, kOrigin.epoch, kOrigin.activation));
+    });
+  }
+}
+
+Task<> expect_merged_log(AppendDisks& logs) {
+  const auto log = (co_await logs.find(kOrigin.identity.name)).value();
+  CHECK_EQ(log->entries(), 5u);
+  CHECK_EQ(log->sealed().value, 3u);
+}
+
+TEST_CASE("a server that starts with two files of an append log treats them as one") {
+  for (const size_t longer : {0, 1}) {
+    DisksWorld world;
+    world.run({"0", "1"}, [&](Env& env, Disks&, OwnDisks&) { return make_twin_logs(env, longer); });
+    world.run({"0", "1"}, with_running_logs([](Env& env, AppendDisks& logs) -> Task<> {
+                co_await nursery(env, [&](Nursery& children) {
+                  for (int i = 0; i < 3; ++i) children.spawn(expect_merged_log(logs));
+                  return children.join();
+                });
+                CHECK(co_await logs.remove(origin_of(0xb4).identity.name));
+                CHECK_EQ(logs.names(0).size() + logs.names(1).size(), 1u);
+              }));
+  }
+}
+
 }  // namespace
 }  // namespace dogfs::chunk::disks_test
