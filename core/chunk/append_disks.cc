@@ -178,7 +178,8 @@ Task<Result<void>> AppendDisks::remove(ShardName name) {
   if (logs == nullptr) co_return fail(not_here(name));
   for (; logs != nullptr; logs = holder(name)) {
     auto removed = co_await logs->remove(name);
-    if (!removed && !removed.error().is(Code::kNotFound)) co_return removed;
+    if (!removed && (logs->contains(name) || !removed.error().is(Code::kNotFound)))
+      co_return removed;
   }
   co_return Result<void>();
 }
@@ -227,7 +228,11 @@ Task<Result<void>> AppendDisks::settle_stand_ins(size_t disk) {
 // Logs of one name hold the same entries as far as the shorter one goes. So the longer one has all
 // that this server acknowledged, and with the higher seal it refuses all that was promised.
 Task<Result<void>> AppendDisks::settle(AppendLogs& returned, AppendLogs& stand_in, ShardName name) {
-  const auto older = co_await returned.find(name);
+  auto older = co_await returned.find(name);
+  for (int tried = 1; tried < kOpenAttempts && !older && older.error().is(Code::kIo); ++tried) {
+    co_await env_.sleep(kOpenPause);
+    older = co_await returned.find(name);
+  }
   if (!older && is_shortage(older.error())) co_return fail(older.error());
   if (!older) co_return co_await returned.remove(name);
   CO_TRY(newer, co_await stand_in.find(name));

@@ -222,18 +222,6 @@ TEST_CASE("append logs are found on a disk that errs a few times while they are 
   }
 }
 
-// Runs the script while the disks are watched.
-DisksWorld::Script while_watched(DisksWorld::Script script) {
-  return [script](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
-    std::string ended = "runs";
-    co_await nursery(env, [&](Nursery& children) {
-      children.spawn(end_when_failed(disks, ended));
-      return script(env, disks, own);
-    });
-    CHECK_EQ(ended, "runs");
-  };
-}
-
 Task<> fail_second(Env& env, Disks& disks, OwnDisks& own) {
   own[1]->fail(Code::kIo);
   co_await disks.status();
@@ -310,8 +298,9 @@ TEST_CASE("of two files of a shard the older goes, but only for a sound one") {
 }
 
 // Two logs of five entries on the second disk, which fails. Meanwhile one of them is sealed, which
-// makes a stand-in, and the other is ordered deleted.
-Task<> miss_seal_and_deletion(Env& env, Disks& disks, OwnDisks& own, AppendDisks& logs) {
+// makes a stand-in, and the other is ordered deleted. The first reads after the return fail.
+Task<> miss_seal_and_deletion(Env& env, Disks& disks, OwnDisks& own, AppendDisks& logs,
+                              sim::DiskModel& model) {
   disks.set_draining(0, true);
   const auto entries = draw_entries(kOrigin, 6, 1);
   const auto before = (co_await logs.find_or_create(kOrigin, 1)).value();
@@ -326,6 +315,7 @@ Task<> miss_seal_and_deletion(Env& env, Disks& disks, OwnDisks& own, AppendDisks
   co_await reopen_second(disks, own);
   CHECK_EQ((co_await logs.reopen(1)).value().size(), 2u);
   CHECK_FALSE(logs.is_settled(1));
+  model.fail_reads("1/appends/" + append_file_name(kOrigin.identity.name), 2);
   CHECK(co_await logs.settle_stand_ins(1));
   CHECK(logs.is_settled(1));
   CHECK(disks.take_back(1));
@@ -339,12 +329,13 @@ Task<> miss_seal_and_deletion(Env& env, Disks& disks, OwnDisks& own, AppendDisks
 
 TEST_CASE("append logs of a disk that returns catch up on the seals and deletions they missed") {
   DisksWorld world;
-  world.run({"0", "1"}, while_watched([](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
+  sim::DiskModel& model = world.world.host().disk_model();
+  world.run({"0", "1"}, while_watched([&](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
               const auto logs = (co_await AppendDisks::open(env, disks)).value();
               co_await nursery(env, [&](Nursery& children) -> Task<> {
                 children.spawn(logs->run());
                 co_await env.sleep(1ms);
-                co_await miss_seal_and_deletion(env, disks, own, *logs);
+                co_await miss_seal_and_deletion(env, disks, own, *logs, model);
               });
             }));
 }

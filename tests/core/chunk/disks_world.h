@@ -144,4 +144,16 @@ inline Task<> end_when_failed(Disks& disks, std::string& ended) {
   ended = code_of(co_await disks.run());
 }
 
+// Runs the script while the disks are watched.
+inline DisksWorld::Script while_watched(DisksWorld::Script script) {
+  return [script](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
+    std::string ended = "runs";
+    co_await nursery(env, [&](Nursery& children) {
+      children.spawn(end_when_failed(disks, ended));
+      return script(env, disks, own);
+    });
+    CHECK_EQ(ended, "runs");
+  };
+}
+
 }  // namespace dogfs::chunk::disks_test
