@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/namespace/store/tables.h"
+#include "core/placement/reserve.h"
 #include "core/placement/room.h"
 
 namespace dogfs::sim {
@@ -14,12 +15,21 @@ using placement::ClusterMap;
 using placement::NodeKind;
 using placement::NodeState;
 
+// Repair goes by the last heartbeat, and the map may lag behind it by an eighth of the free bytes.
+bool takes_moved_shard(const placement::Node& node, uint64_t bytes) {
+  constexpr auto kUse = placement::RoomUse::kRepair;
+  const uint64_t unrecorded = placement::free_for(node, kUse) / 8;
+  return placement::takes_shards(node) &&
+         placement::room_on(node, bytes, kUse, unrecorded) != placement::Room::kNone;
+}
+
 // Live servers that have a shard of the block, or room for one.
-ServersByDomain live_servers(const ClusterMap& map, const std::set<NodeId>& holders) {
+ServersByDomain live_servers(const ClusterMap& map, const std::set<NodeId>& holders,
+                             uint64_t shard_bytes) {
   ServersByDomain zones;
   for (const auto& [id, node] : map.nodes())
     if (node.kind == NodeKind::kChunk && node.state == NodeState::kLive &&
-        (holders.contains(id) || placement::takes_shards(node)))
+        (holders.contains(id) || takes_moved_shard(node, shard_bytes)))
       ++zones[placement::zone_of(node)];
   return zones;
 }
@@ -65,7 +75,9 @@ std::string lack_of(const BlockRow& row, const ClusterMap& map) {
       return fmt::format("has two shards on node {}", shard.node);
     ++shards[placement::zone_of(*node)];
   }
-  const uint32_t allowed = fewest_together(live_servers(map, holders), row.policy.width());
+  const uint64_t shard_bytes = row.length / std::max(1u, row.policy.data_shards());
+  const uint32_t allowed =
+      fewest_together(live_servers(map, holders, shard_bytes), row.policy.width());
   for (const auto& [zone, count] : shards)
     if (count > allowed)
       return fmt::format("has {} shards in zone {}, and {} would do", count, zone, allowed);

@@ -59,5 +59,22 @@ TEST_CASE("a zone has two shards only while there is no other") {
   CHECK_EQ(scene.lack(), "");
 }
 
+TEST_CASE("a zone counts only if it has room for a shard of this block") {
+  constexpr uint64_t kDiskBytes = 10'000'000;
+  PlacedBlock scene;
+  scene.row.length = 2'000'000;
+  scene.row.shards[0].node = NodeId(6);
+  const auto lack_with_free = [&](uint64_t bytes) {
+    for (const uint32_t node : {1u, 5u})
+      REQUIRE(scene.map.set_space(NodeId(node), kDiskBytes, kDiskBytes - bytes));
+    return scene.lack();
+  };
+  CHECK_EQ(lack_with_free(900'000), "");
+  CHECK_EQ(lack_with_free(1'300'000), "");  // too few if the map lags
+  CHECK_EQ(lack_with_free(1'450'000), "has 2 shards in zone zone-2, and 1 would do");
+  scene.row.length = 1000;
+  CHECK_EQ(lack_with_free(900'000), "has 2 shards in zone zone-2, and 1 would do");
+}
+
 }  // namespace
 }  // namespace dogfs::sim
