@@ -315,6 +315,7 @@ class Tables::Installation {
   Installation(Tables& tables, const std::vector<RowWrite>& writes)
       : tables_(tables), writes_(writes) {
     for (const RowWrite& write : writes) {
+      note_foreign_name(write);
       if (key::tag_of(write.key) != Tag::kDentry) continue;
       if (const auto old = tables_.rows_.find(write.key)) note(write.key, *old, old_names_);
       if (write.value) note(write.key, *write.value, new_names_);
@@ -354,6 +355,18 @@ class Tables::Installation {
     renamed_.insert(names.back().entry.id);
   }
 
+  // A name in another group shows only in the file's mark, which the writes may add or remove.
+  void note_foreign_name(const RowWrite& write) {
+    if (!write.resized_in && key::tag_of(write.key) != Tag::kShared) return;
+    const key::Parsed parsed = *key::parse(write.key);
+    if (!is_file_key(parsed)) return;
+    const FileHandle file = file_in(parsed);
+    const auto mark = parsed.tag == Tag::kShared && write.value
+                          ? std::optional(unpacked<SharedFile>(*write.value))
+                          : tables_.shared(file);
+    if (mark && !tables_.group_.slots.contains(mark->named_in)) named_elsewhere_.insert(file);
+  }
+
   void tie(const Name& name, InodeId parent) {
     if (name.entry.kind != EntryKind::kDirectory) return;
     const auto known = tables_.directories_.find(name.entry.id);
@@ -364,9 +377,7 @@ class Tables::Installation {
     for (const RowWrite& write : writes_) {
       if (!write.resized_in) continue;
       const FileHandle file = file_in(*key::parse(write.key));
-      const auto mark = tables_.shared(file);
-      if (renamed_.contains(file.file) || (mark && !tables_.group_.slots.contains(mark->named_in)))
-        continue;
+      if (renamed_.contains(file.file) || named_elsewhere_.contains(file)) continue;
       tables_.count_named(write.resized_in,
                           {.kind = EntryKind::kFile, .id = file.file, .home = file.home}, sign);
     }
@@ -385,7 +396,8 @@ class Tables::Installation {
   const std::vector<RowWrite>& writes_;
   std::vector<Name> old_names_;
   std::vector<Name> new_names_;
-  std::set<InodeId> renamed_;  // files and directories in old_names_ or new_names_
+  std::set<InodeId> renamed_;             // files and directories in old_names_ or new_names_
+  std::set<FileHandle> named_elsewhere_;  // before the writes or after them
 };
 
 void Tables::install(const std::vector<RowWrite>& writes) {
