@@ -14,6 +14,7 @@
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/partition/hindrance.h"
+#include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/tables.h"
@@ -115,8 +116,35 @@ class ChangeFinder {
                          a.shown_length() == b.shown_length() && a.attributes == b.attributes;
     // Mutant M4514: a diff misses the files that were changed in place.
     if (a.state == FileState::kSpan || is_same || MUTANT("M4514")) return;
+    if (b.posix.place && !had_name(file, after.directory, b.posix.place->name)) return;
     add(after.directory, b.posix.place ? b.posix.place->name : "",
         {{}, NameKind::kFile, NameKind::kFile, true, b.posix.place ? InodeId() : file.file});
+  }
+
+  // The row of a file that lay outside a snapshot is pruned, and a later row shows in its place.
+  // The names below the top are exact.
+  bool had_name(FileHandle file, InodeId directory, std::string_view name) {
+    if (lasting_path(directory).empty()) return false;
+    const auto entry = entry_in(from_, directory, name);
+    return entry && entry->id == file.file;
+  }
+
+  // Also empty while the row is wanted. The page is then made again.
+  std::optional<DentryRow> entry_in(SnapshotNumber snapshot, InodeId directory,
+                                    std::string_view name) {
+    const auto row = source_.try_row(snapshot, key::dentry(directory, name));
+    if (!row || !row->exists()) return std::nullopt;
+    return *decode_dentry(row->value, directory);
+  }
+
+  // As in a listing, the object of the key "directory/" counts only while it has bytes.
+  NameKind kind_of_last_piece(SnapshotNumber snapshot, InodeId directory) {
+    const auto entry = entry_in(snapshot, directory, kLastPiece);
+    if (!entry) return NameKind::kAbsent;
+    if (entry->kind != EntryKind::kFile) return NameKind::kDirectory;
+    const auto row = source_.try_row(snapshot, key::file(entry->file()));
+    const bool is_listed = row && row->exists() && !holds_no_bytes(*decode<FileRow>(row->value));
+    return is_listed ? NameKind::kFile : NameKind::kAbsent;
   }
 
   void compare_directory(InodeId id, const OldRow& before, const OldRow& after) {
@@ -128,7 +156,13 @@ class ChangeFinder {
 
   void add(InodeId directory, std::string_view name, SnapshotChange change) {
     const std::string& path = lasting_path(directory);
-    if (path.empty() || is_hidden_name(name) || name == kLastPiece) return;
+    if (path.empty() || is_hidden_name(name)) return;
+    if (name == kLastPiece) {
+      change.before = kind_of_last_piece(from_, directory);
+      change.after = kind_of_last_piece(query_.until, directory);
+      if (change.before == NameKind::kAbsent && change.after == NameKind::kAbsent) return;
+      if (change.before != change.after) change.in_place = false;
+    }
     change.path = name.empty() ? path : path_of_change(path, name);
     if (is_at_or_below(change.path, kPacksDirectory)) return;
     bytes_ += change.path.size();

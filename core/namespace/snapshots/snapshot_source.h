@@ -22,7 +22,7 @@ class SnapshotSource {
   const Tables& own() const { return own_; }
   // With snapshot 0, a block, a directory or a name in the root as it is today.
   OldRow row(SnapshotNumber snapshot, const std::string& key);
-  // Notes the want, and does not throw. Not for a name.
+  // Notes the want, and does not throw, except for a name whose directory is wanted.
   std::optional<OldRow> try_row(SnapshotNumber snapshot, const std::string& key);
   // Says where the directory's names lie. Null: it is not shared, or did not exist.
   const SharedDirectory* mark(SnapshotNumber snapshot, InodeId directory);

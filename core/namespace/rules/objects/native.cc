@@ -163,8 +163,11 @@ bool moves_with_versions(const Tables& tables, const KeyPlace& source, const Key
 bool is_directory_marker(const Tables& tables, const Tables::Entry& entry) {
   if (entry.name != kLastPiece || entry.dentry.kind != EntryKind::kFile || !tables.keeps_objects())
     return false;
-  const auto row = tables.file(entry.dentry.file());
-  return row->content.empty() && row->extents.empty() && row->shown_length() == 0;
+  return holds_no_bytes(*tables.file(entry.dentry.file()));
+}
+
+bool holds_no_bytes(const FileRow& row) {
+  return row.content.empty() && row.extents.empty() && row.shown_length() == 0;
 }
 
 bool looks_empty(const Tables& tables, InodeId directory) {

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <variant>
+#include <vector>
 
 #include "core/namespace/store/tables.h"
 
@@ -193,6 +195,49 @@ TEST_CASE_FIXTURE(SnapshotScene, "a diff in a large bucket is paged, and costs b
   rows_read = 0;
   CHECK_EQ(changes(from, {"/photos", to}).size(), 30);
   CHECK_LT(rows_read, 30 * 50);
+}
+
+TEST_CASE_FIXTURE(SnapshotScene, "a diff has the object of a key with a last slash, unless empty") {
+  using enum NameKind;
+  const std::string path = "/photos/folder/%s3-key:";
+  SnapshotNumber last = take("/photos");
+  const auto diff_is = [&](const std::vector<SnapshotChange>& expected) {
+    const SnapshotNumber from = std::exchange(last, take("/photos"));
+    return changes(from, {"/photos", last}) == expected;
+  };
+  put(path, 0);
+  CHECK(diff_is({}));
+  // Backups and restores compare these listings, which hide nothing.
+  const auto page = read_at(last, ListQuery{.path = "/photos/folder", .verbatim = true});
+  CHECK_EQ(std::get<Listing>(page.value()).entries.size(), 1);
+  put(path);
+  CHECK(diff_is({{path, kAbsent, kFile}}));
+  put(path);
+  CHECK(diff_is({{path, kFile, kFile}}));
+  must(Truncate{path, 50});
+  CHECK(diff_is({{path, kFile, kFile, true}}));
+  must(Truncate{path, 0});
+  CHECK(diff_is({{path, kFile, kAbsent}}));
+  remove(path);
+  CHECK(diff_is({}));
+}
+
+TEST_CASE_FIXTURE(SnapshotScene, "a diff ignores that a file came back after the later snapshot") {
+  using enum NameKind;
+  must(EnableMounts{});
+  put("/scratch/a");
+  must(Rename{"/scratch/a", "/photos/a"});
+  const SnapshotNumber first = take("/photos");
+  must(Truncate{"/photos/a", 70});
+  const SnapshotNumber second = take("/photos");
+  must(Rename{"/photos/a", "/scratch/a"});
+  const SnapshotNumber third = take("/photos");
+  must(Rename{"/scratch/a", "/photos/b"});
+  must(Truncate{"/photos/b", 50});
+  tidy_up();
+  using Changes = std::vector<SnapshotChange>;
+  CHECK((changes(first, {"/photos", second}) == Changes{{"/photos/a", kFile, kFile, true}}));
+  CHECK((changes(second, {"/photos", third}) == Changes{{"/photos/a", kFile, kAbsent}}));
 }
 
 TEST_CASE_FIXTURE(SnapshotScene, "a listing passes many later names without holding the server") {
