@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import time
 import zipfile
 
 from console_browser import MIB, PHONE, ConsoleCase
@@ -30,6 +31,17 @@ class Files(ConsoleCase):
             self.press("Download")
         return pathlib.Path(download.value.path())
 
+    def click_twice(self, x: float, y: float, counted: bool) -> None:
+        """The clicks are dated 0.1 s apart, as a device would date them, and arrive late."""
+        browser = self.page.context.new_cdp_session(self.page)
+        first = time.time()
+        for at, count in ((first, 1), (first + 0.1, 2 if counted else 1)):
+            self.page.wait_for_timeout(600)
+            for kind in ("mousePressed", "mouseReleased"):
+                browser.send("Input.dispatchMouseEvent", {
+                    "type": kind, "x": x, "y": y, "button": "left", "clickCount": count,
+                    "timestamp": at})
+
     def test_a_double_click_opens_and_never_deletes(self) -> None:
         self.store("/clicks/folder/inside")
         self.visit("files/clicks?select=folder")
@@ -46,10 +58,7 @@ class Files(ConsoleCase):
               sheet.replaceSync(`.toolbar button:last-child
                 { position: fixed; left: ${x - 20}px; top: ${y - 20}px }`);
               document.adoptedStyleSheets = [sheet]; }""", [target["x"], under["y"] + 20])
-            self.page.mouse.move(target["x"], under["y"] + 20)
-            for click in (1, 2 if counted else 1):
-                self.page.mouse.down(click_count=click)
-                self.page.mouse.up(click_count=click)
+            self.click_twice(target["x"], under["y"] + 20, counted)
             expect(self.names).to_have_text(["inside"])
         self.assertIsNotNone(self.content("/clicks/folder/inside"))
 
