@@ -41,15 +41,6 @@ bool makes_crawl(const Fault& fault, Host& host) {
   return fault.kind == FaultKind::kDiskStall || fault.kind == FaultKind::kSlowProcessor;
 }
 
-// Where a metadata server keeps its write-ahead log.
-constexpr std::string_view kLogSegments = "wal/wal-";
-
-// Within which a server has filled its reserve again and its leader knows.
-constexpr Duration kSpaceIsNoticed = 5s;
-// Within which a server that nothing holds up has filled its reserve.
-constexpr Duration kReserveIsRefilled = 1s;
-constexpr Duration kLookAtRefill = 100ms;
-
 // How long a machine that is to go down at a disk operation is waited for.
 constexpr Duration kTrapPatience = 8s;
 
@@ -469,25 +460,6 @@ Injector::End Injector::begin_down(const Fault& fault, Host& host, uint64_t numb
   return [&host] { boot_if_down(host); };
 }
 
-// The machine restarts, and its server finds an empty mount point. Then the disk is mounted, and
-// the server started again. A metadata server votes on neither what it joined with meanwhile nor
-// what was on the disk, until the others have sent it the rest.
-Injector::End Injector::begin_without_disk(Host& host) {
-  if (!host.up() || !host.mounted()) return {};
-  if (has(cluster_.metadata(), host)) {
-    blank_ = &host;
-    add(injected_, "missing_mount_of_metadata", 1);
-  }
-  host.power_off();
-  host.unmount_disk();
-  host.boot();
-  return [&host] {
-    host.power_off();
-    host.mount_disk();
-    host.boot();
-  };
-}
-
 Injector::End Injector::begin_pause(Host& host) {
   Process* process = host.process();
   if (process->paused()) return {};
@@ -573,111 +545,6 @@ Injector::End Injector::begin_jump(const Fault& fault, Host& host) {
   add(injected_, std::string(fault_name(fault.kind)), 1);
   tell_of_instant(fault, &host);
   return {};
-}
-
-// Any file of the server may be hit, so nothing is expected of its disk any more.
-Injector::End Injector::begin_misdirection(const Fault& fault, Host& host) {
-  if (has(cluster_.metadata(), host)) blank_ = &host;
-  cluster_.give_up(host);
-  host.disk_model().misdirect_writes(fault.amount);
-  return [&host] { host.disk_model().misdirect_writes(0); };
-}
-
-Injector::End Injector::begin_disk_errors(const Fault& fault, Host& host) {
-  const auto rate = static_cast<uint32_t>(std::min<uint64_t>(fault.amount, 1'000'000));
-  const bool misdirects = scenario_.within_budget && &host == damaged_;
-  if (misdirects) cluster_.give_up(host);
-  host.disk_model().set_rates({.read_error = rate / 4,
-                               .write_error = rate,
-                               .sync_error = rate,
-                               .metadata_error = rate / 4,
-                               .misdirected_write = misdirects ? rate : 0});
-  return [&host] { host.disk_model().set_rates({}); };
-}
-
-Injector::End Injector::begin_disk(const Fault& fault, Host& host) {
-  DiskModel& model = host.disk_model();
-  const bool spent =
-      (fault.kind == FaultKind::kFailedSync && model.syncs_to_fail() == 0) ||
-      (fault.kind == FaultKind::kMisdirectedWrite && model.writes_to_misdirect() == 0);
-  if (under_way(fault.kind, host) && !spent) return {};
-  world_.trace().act(host.name(), "has trouble with its disk: {}", fault_name(fault.kind));
-  if (fault.kind == FaultKind::kDiskErrors) return begin_disk_errors(fault, host);
-  if (fault.kind == FaultKind::kMisdirectedWrite) return begin_misdirection(fault, host);
-  if (fault.kind == FaultKind::kFailedSync) {
-    model.fail_syncs(fault.amount);
-    return [&model] { model.fail_syncs(0); };
-  }
-  if (fault.kind == FaultKind::kDiskSlow) {
-    model.set_slow_factor(static_cast<uint32_t>(fault.amount));
-    return [&model] { model.set_slow_factor(1); };
-  }
-  if (fault.kind == FaultKind::kDiskFull) {
-    DiskImage& image = host.disk_image();
-    const uint64_t capacity = image.capacity();
-    const Space space = image.space();
-    image.set_capacity(space.total_bytes - space.free_bytes + fault.amount);
-    if (!has(cluster_.metadata(), host))
-      return [&image, capacity] { image.set_capacity(capacity); };
-    full_.push_back({world_.now(), kNever});
-    return [this, &host, &image, capacity, at = full_.size() - 1] {
-      image.set_capacity(capacity);
-      full_[at].second = world_.now();
-      await_refill(host, at);
-    };
-  }
-  model.stall_until(kNever);
-  return [this, &model] { model.stall_until(world_.now()); };
-}
-
-// One of them at most: a server without any disk is one that lost all, and that is
-// another fault. Nor one that nobody knows to be the server's yet.
-bool Injector::kill_disk(Host& host) {
-  const auto directories = cluster_.data_directories();
-  if (directories.size() < 2 || !has(cluster_.chunk(), host)) return false;
-  for (const auto& directory : directories)
-    if (host.disk_image().find_durable(directory + "/identity") == nullptr) return false;
-  if (host.disk_model().any_dead()) return false;
-  const std::string& victim = directories[random_.below(directories.size())];
-  host.disk_model().kill_below(victim);
-  host.disk_image().counts().inject(DiskFault::kDeadDisk);
-  world_.trace().act(host.name(), "loses {}", victim);
-  return true;
-}
-
-// Of a metadata server it is the log that rots, and not its end: what is lost there cannot be told
-// from a torn write.
-void Injector::spoil(const Fault& fault, Host& host) {
-  const bool metadata = has(cluster_.metadata(), host);
-  DiskImage& image = host.disk_image();
-  uint64_t spoiled = 0;
-  for (uint64_t i = 0; i < fault.amount; ++i)
-    if (fault.kind == FaultKind::kSectorErrors)
-      spoiled += image.add_random_latent_error(random_);
-    else
-      spoiled += metadata ? image.rot_early(kLogSegments, random_) : image.rot_random(random_);
-  if (spoiled == 0) return;
-  tell_of_instant(fault, &host);
-  if (metadata) add(injected_, "log_damaged", 1);
-  if (metadata) blank_ = &host;
-  // What cannot be read is never taken for a torn write: such a metadata server has to heal.
-  if (!metadata || fault.kind != FaultKind::kSectorErrors) cluster_.give_up(host);
-  world_.trace().act(host.name(), "has {} spoiled sectors: {}", spoiled, fault_name(fault.kind));
-}
-
-// A server cannot find the new space while it is paused or its disk hangs.
-void Injector::await_refill(const Host& host, size_t period) {
-  Instant& end = full_[period].second;
-  if (under_way(FaultKind::kDiskStall, host) || under_way(FaultKind::kPause, host))
-    end = world_.now();
-  if (world_.now() - end < kReserveIsRefilled)
-    world_.after(kLookAtRefill, [this, &host, period] { await_refill(host, period); });
-}
-
-bool Injector::metadata_disk_was_full(Instant from, Instant until) const {
-  return std::ranges::any_of(full_, [&](const auto& full) {
-    return full.first <= until && (full.second == kNever || from <= full.second + kSpaceIsNoticed);
-  });
 }
 
 void Injector::count(Tally& tally) const {
