@@ -340,7 +340,7 @@ Task<Result<void>> Disks::run() {
     for (auto& directory : directories_) {
       children.spawn(watch(*directory));
       children.spawn(watch_room(*directory));
-      children.spawn(watch_identity(*directory));
+      children.spawn(watch_files(*directory));
       children.spawn(tend_batches(*directory));
     }
     return all_failed_.wait();
@@ -362,7 +362,7 @@ Task<> Disks::watch(Directory& directory) {
   }
 }
 
-Task<> Disks::watch_identity(Directory& directory) {
+Task<> Disks::watch_files(Directory& directory) {
   for (;;) {
     co_await env_.sleep(kLookForIdentityEvery);
     if (directory.failed() || directory.use->guard.given_up()) continue;
@@ -370,6 +370,7 @@ Task<> Disks::watch_identity(Directory& directory) {
     const bool emptied = co_await was_emptied(directory.use->guard.disk(), directory.place.path);
     if (emptied && use == &*directory.use && !directory.failed())
       give_up(directory, {Code::kIo, "its files were removed while the server ran"});
+    if (Store* current = store(directory.number)) co_await current->sweep();
   }
 }
 

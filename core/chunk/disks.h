@@ -183,7 +183,7 @@ class Disks {
   void note_missing(const Names& all);
   Result<void> check_any_left() const;
   Task<> watch(Directory& directory);
-  Task<> watch_identity(Directory& directory);
+  Task<> watch_files(Directory& directory);
   Task<> tend_batches(Directory& directory);
   Task<Result<void>> probe(Directory& directory, uint32_t attempts);
   Task<Result<void>> try_out(Directory& directory, uint32_t attempts);

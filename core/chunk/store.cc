@@ -200,10 +200,15 @@ Task<Result<Footer>> Store::read_footer(ShardName name) {
   });
 }
 
-// Removes the files of dropped writers. What cannot be removed waits for the next start.
 Task<> Store::sweep() {
-  const auto files = std::exchange(abandoned_, {});
-  for (const std::string& file : files) co_await discard(file);
+  // A cancelled sweep leaves its remaining files to the next sweep.
+  struct Remaining {
+    std::vector<std::string>& abandoned;
+    std::vector<std::string> files;
+    ~Remaining() { abandoned.insert(abandoned.end(), files.begin(), files.end()); }
+  } remaining{abandoned_, std::exchange(abandoned_, {})};
+  for (auto& files = remaining.files; !files.empty(); files.pop_back())
+    co_await discard(files.back());
 }
 
 Task<> Store::discard(std::string file) {

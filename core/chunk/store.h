@@ -112,6 +112,9 @@ class Store {
   // again, it is listed until it is surely gone.
   Task<Result<void>> remove(ShardName name, PlacementVersion until = kAnyPlacement);
 
+  // Removes the files of dropped writers. What cannot be removed waits for the next start.
+  Task<> sweep();
+
   // The first one after that in the order of names, the first of all for a default name.
   std::optional<ShardName> next(const ShardName& after) const;
   bool contains(const ShardName& name) const { return shards_.contains(name); }
@@ -165,7 +168,6 @@ class Store {
   ShardIdentity identity_of(const ShardName& name) const { return {identity_.cluster, name}; }
   Result<void> check_begin(const ShardName& name, const StripeShape& shape,
                            const ShardOrigin& origin) const;
-  Task<> sweep();
   Task<Result<std::shared_ptr<OpenShard>>> open_shard(ShardName name);
   Task<Result<ShardFacts>> verify_file(ShardName name, Pause pause);
   Entry* unchanged(const ShardName& name, uint64_t writing);

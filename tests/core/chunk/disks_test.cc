@@ -157,5 +157,23 @@ TEST_CASE("the space of a file system counts once, however many directories lie 
   });
 }
 
+TEST_CASE("the files of dropped writers are removed although no further shard comes") {
+  DisksWorld world;
+  std::string ended;
+  world.run({"0"}, [&](Env& env, Disks& disks, OwnDisks&) -> Task<> {
+    std::vector<std::unique_ptr<ShardWriter>> writers(3);
+    for (uint64_t block = 0; auto& writer : writers)
+      writer = (co_await disks.begin(shard(++block), kShape, 0)).value();
+    writers.clear();
+    // This call is cancelled while it removes the first file.
+    CHECK_FALSE(co_await within(env, 1ns, disks.begin(shard(4), kShape, 0)));
+    co_await nursery(env, [&](Nursery& children) {
+      children.spawn(end_when_failed(disks, ended));
+      return env.sleep(6s);
+    });
+    CHECK_EQ((co_await env.disk().list("0/shards")).value().size(), 0u);
+  });
+}
+
 }  // namespace
 }  // namespace dogfs::chunk::disks_test
