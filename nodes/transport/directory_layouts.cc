@@ -1,5 +1,7 @@
 #include "nodes/transport/directory_layouts.h"
 
+#include "core/namespace/api/path.h"
+
 namespace dogfs::nodes {
 namespace {
 
@@ -36,6 +38,9 @@ Task<Result<DirectoryLayouts::Layout>> DirectoryLayouts::find(Session& session, 
     if (!found && found.error().is(Code::kUnavailable)) break;
   }
   CO_TRY_VOID(found);
+  if (found->value.kind == metadata::EntryKind::kFile)
+    co_return fail(Code::kPrecondition, Reason::kNotDirectory, "{} is a file, not a directory",
+                   metadata::shown(directory));
   if (layouts_.size() >= kLayoutsMax) layouts_.clear();
   const Layout layout{.policy = found->value.policy,
                       .dedup = found->value.content_mode == metadata::ContentMode::kDedup,

@@ -41,8 +41,10 @@ Task<Result<bool>> PendingPut::must_encrypt_after_all(PutTarget& target, Error r
   const auto layout =
       co_await parts_.packer.layouts().find(parts_.session, path_, target.object.has_value());
   if (!layout && layout.error().is(Code::kDenied)) co_return false;
-  if (!layout && layout.error().is(Code::kNotFound) && !target.object)
-    co_return fail(layout.error());
+  // The leader refuses plain inline bytes before it checks their path.
+  const bool no_directory =
+      !layout && (layout.error().is(Code::kNotFound) || layout.error().is(Code::kPrecondition));
+  if (no_directory && !target.object) co_return fail(layout.error());
   co_return fail(Code::kUnavailable,
                  "nothing was stored: the directory of {:?} was removed, or its encryption "
                  "changed, during the put; try again",

@@ -1,5 +1,6 @@
-// The library says when a rename brings plain files into an encrypted directory.
+// The library tells the caller about plain files in encrypted directories.
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "nodes/client/client.h"
@@ -12,12 +13,7 @@
 namespace dogfs::nodes::testing {
 namespace {
 
-// The file is from before the encryption, so no key is ever unwrapped.
-Task<Result<void>> move_plain_tree(Client& client, std::vector<std::string>& warnings) {
-  for (const char* path : {"/a/tree/deep", "/a/empty", "/a/near", "/b", "/open"})
-    CO_TRY_VOID(co_await client.make_directory(path, true, std::nullopt));
-  MemorySource source(pattern(100, 1));
-  CO_TRY_VOID(co_await client.put("/a/tree/deep/plain", source, {}));
+Task<Result<void>> encrypt_a_and_b(Client& client) {
   metadata::ChangeKeyRing ring;
   ring.keys.push_back({.id = 1,
                        .name = "default",
@@ -29,6 +25,16 @@ Task<Result<void>> move_plain_tree(Client& client, std::vector<std::string>& war
   encrypted.encryption_key = "default";
   for (const char* path : {"/a", "/b"})
     CO_TRY_VOID(co_await client.set_layout(path, encrypted, false));
+  co_return Result<void>();
+}
+
+// The file is from before the encryption, so no key is ever unwrapped.
+Task<Result<void>> move_plain_tree(Client& client, std::vector<std::string>& warnings) {
+  for (const char* path : {"/a/tree/deep", "/a/empty", "/a/near", "/b", "/open"})
+    CO_TRY_VOID(co_await client.make_directory(path, true, std::nullopt));
+  MemorySource source(pattern(100, 1));
+  CO_TRY_VOID(co_await client.put("/a/tree/deep/plain", source, {}));
+  CO_TRY_VOID(co_await encrypt_a_and_b(client));
   const std::vector<metadata::Rename> moves = {{"/a/tree", "/a/near/tree"},
                                                {"/a/empty", "/b/empty"},
                                                {"/a/near/tree", "/b/tree"},
@@ -61,6 +67,31 @@ TEST_CASE("plain files enter another encrypted directory only if exempt, and wit
   CHECK_EQ(warnings.at(1), "");
   CHECK(warnings.at(2).contains("brings unencrypted bytes"));
   CHECK_EQ(warnings.at(3), "");
+}
+
+Task<> put_below_plain_file(Client& client) {
+  for (const char* path : {"/a", "/b"}) {
+    const auto made = co_await client.make_directory(path, true, std::nullopt);
+    CHECK(made.has_value());
+  }
+  MemorySource first(pattern(100, 1));
+  const auto stored = co_await client.put("/a/file", first, {});
+  const auto encrypted = co_await encrypt_a_and_b(client);
+  CHECK((stored && encrypted));
+  for (const char* path : {"/a/file/x", "/a/file/x/y"}) {
+    MemorySource source(pattern(100, 2));
+    const auto put = co_await client.put(path, source, {.overwrite = true});
+    CHECK((!put && put.error().is(Code::kPrecondition) && put.error().is(Reason::kNotDirectory)));
+  }
+}
+
+TEST_CASE("a put below a file in an encrypted directory is not told to try again") {
+  LocalCluster cluster({.chunks = 3, .policy = "rs-2-1", .inline_bytes = 4096});
+  // A real leader refuses the plain bytes before it checks their path.
+  cluster.metadata.falsify = [](metadata::Operation& operation) {
+    if (auto* put = std::get_if<metadata::PutInline>(&operation)) put->path = "/a/file";
+  };
+  REQUIRE(cluster.run([](Env&, Client& client) { return put_below_plain_file(client); }));
 }
 
 }  // namespace
