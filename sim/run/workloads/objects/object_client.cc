@@ -80,6 +80,7 @@ Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
     model::Exchange& exchange = bucket.history[first + i];
     if (!answers) {
       exchange.answer.text = describe(exchange.request) + ": " + answers.error().message;
+      env_.log().debug("{}: not served: {}", bucket.name, exchange.answer.text);
       exchange.request = {.verb = model::Verb::kHead};  // an open read counts for nothing
       continue;
     }

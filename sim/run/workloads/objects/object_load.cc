@@ -56,6 +56,16 @@ model::Site site_of(Random random, const Scenario& scenario) {
   return site;
 }
 
+// An open log survives only one lost server, so nobody could serve an object that ends in one.
+bool demands_service_without_two_servers(const Scenario& scenario) {
+  return std::ranges::any_of(scenario.expect.service, [&](const ServiceLimit& limit) {
+    const auto strikes = [&](const Fault& fault) {
+      return fault.at == limit.fault_at && fault.victim.starts_with("chunk-");
+    };
+    return limit.refused_max == 0U && std::ranges::count_if(scenario.faults, strikes) > 1;
+  });
+}
+
 // In a third of the runs.
 Objects draw_objects(Random random) {
   Objects load;
@@ -191,6 +201,9 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
     }
     if (upgrades_ && !set_up_) bucket.alone = number;
     Step step = answered ? bucket.source.next(Random(random.next()), machines_.now()) : probe;
+    if (step.requests.front().verb == model::Verb::kOpenAppend &&
+        demands_service_without_two_servers(run_.scenario))
+      step = probe;
     if (!set_up_ || load_.steady) step.pause = {};
     if (Cluster* cluster = machines_.simulated();
         cluster != nullptr && cluster->groups_await_upgrade())
