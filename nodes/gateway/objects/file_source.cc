@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/namespace/api/objects/labels.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/gateway/objects/growing_files.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -15,32 +15,24 @@ std::unexpected<Error> source_changed() {
 }  // namespace
 
 void FileSource::expect(std::string bucket, const metadata::ObjectVersion& object) {
-  name_ = {{std::move(bucket)}, object.key};
-  etag_ = object.etag;
-  length_ = object.length;
-  changes_ = object.changes;
-  modified_ = object.modified;
-  was_appending_ = object.appending;
+  name_ = {{std::move(bucket)}, object.key, object.latest ? "" : object.version};
+  expected_ = object;
 }
 
+// Only proof counts. A file that is gone may have been written first, and a writer can set times.
 Task<Result<bool>> FileSource::has_expected_bytes() {
+  if (!expected_) co_return true;
+  const metadata::ObjectVersion& expected = *expected_;
   CO_TRY(now, co_await client_.ask_objects<metadata::ObjectFound>(metadata::ObjectQuery{name_}));
-  if (const auto& object = now.object; object && object->file == file_) {
-    // Appends change the ETag, and no byte of the range.
-    if (was_appending_) co_return metadata::etag_at_length(object->etag, length_) == etag_;
-    co_return object->etag == etag_ || object->appending;
-  }
-  if (was_appending_) co_return true;
+  if (now.object && now.object->file == file_) co_return has_kept_bytes(expected, *now.object);
   // A mount can write to a file that has lost its name. Servers without this query have no mounts.
   const auto found = co_await client_.ask_objects<metadata::InodeFound>(
       metadata::InodeQuery{.inode = {file_, {}}});
   if (!found && !found.error().is(Code::kUnsupported) && !found.error().is(Code::kInvalid))
     co_return fail(found.error());
-  if (!found || found->obstacle != metadata::Obstacle::kNone) co_return true;
-  // `changes` also counts new labels, which keep the time and the length.
-  const metadata::InodeStatus& status = found->status;
-  co_return status.changes == changes_ ||
-      (status.modified == modified_ && status.length == length_);
+  if (!found) co_return true;
+  co_return found->obstacle == metadata::Obstacle::kNone &&
+      found->status.changes == expected.changes;
 }
 
 Task<Result<Buffer>> FileSource::read(size_t max) {
@@ -49,12 +41,13 @@ Task<Result<Buffer>> FileSource::read(size_t max) {
   if (length == 0) co_return Buffer();
   if (!opened_) {
     auto opened = co_await client_.open("/", {.file = file_, .customer_key = customer_key_});
-    if (!opened)
-      co_return opened.error().is(Code::kNotFound) ? source_changed() : fail(opened.error());
-    if (!etag_.empty()) {
+    if (!opened && !opened.error().is(Code::kNotFound)) co_return fail(opened.error());
+    is_outdated_ = !opened;
+    if (opened) {
       CO_TRY(is_same, co_await has_expected_bytes());
-      if (!is_same) co_return source_changed();
+      is_outdated_ = !is_same;
     }
+    if (is_outdated_) co_return source_changed();
     opened_ = *std::move(opened);
   }
   MemorySink sink;

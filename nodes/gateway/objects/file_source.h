@@ -4,6 +4,7 @@
 // the file meanwhile.
 
 #include <memory>
+#include <optional>
 
 #include "nodes/client/client.h"
 #include "nodes/client/open_file.h"
@@ -24,6 +25,8 @@ class FileSource final : public ByteSource {
 
   // kUnavailable: the file was replaced or changed meanwhile.
   Task<Result<Buffer>> read(size_t max) override;
+  // The first read failed because the file may have changed since its lookup.
+  bool is_outdated() const { return is_outdated_; }
 
  private:
   Task<Result<bool>> has_expected_bytes();
@@ -34,11 +37,8 @@ class FileSource final : public ByteSource {
   uint64_t offset_;
   uint64_t left_;
   metadata::ObjectName name_;
-  uint64_t length_ = 0;  // of the expected object
-  uint64_t changes_ = 0;
-  WallTime modified_;
-  bool was_appending_ = false;
-  std::string etag_;                  // empty: any
+  std::optional<metadata::ObjectVersion> expected_;
+  bool is_outdated_ = false;
   std::unique_ptr<OpenFile> opened_;  // by the first read
 };
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/namespace/api/objects/labels.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/read/append_tail.h"
 #include "nodes/client/read/read_path.h"
@@ -23,6 +24,34 @@ Task<Result<metadata::FileLocation>> locate_growing(Client& client, metadata::Fi
     location.length = rest.second.length;
   }
   co_return std::move(location);
+}
+
+// An open block takes further questions. Their answers count if the file has only grown meanwhile.
+Task<Result<metadata::InodeFound>> inspect_with_tail(Client& client, metadata::InodeQuery query) {
+  constexpr int kAttemptsMax = 5;
+  CO_TRY(found, co_await client.ask_objects<metadata::InodeFound>(query));
+  for (int attempt = 0; found.status.appending; ++attempt) {
+    if (attempt == kAttemptsMax)
+      co_return fail(Code::kUnavailable, "the file keeps changing; try again");
+    auto location = co_await locate_growing(client, found.status.file, query.locate->offset);
+    if (!location && !location.error().is(Code::kNotFound)) co_return fail(location.error());
+    CO_TRY(later, co_await client.ask_objects<metadata::InodeFound>(query));
+    if (location && later.status.appending && later.status.contents == found.status.contents) {
+      found.status.length = location->length;
+      found.location = *std::move(location);
+      break;
+    }
+    found = std::move(later);
+  }
+  co_return std::move(found);
+}
+
+bool has_kept_bytes(const metadata::ObjectVersion& earlier, const metadata::ObjectVersion& later) {
+  if (later.file != earlier.file) return false;
+  if (later.changes == earlier.changes || later.etag == earlier.etag) return true;
+  // Appends change only the end of the ETag.
+  return (earlier.appending || later.appending) &&
+         metadata::etag_at_length(later.etag, earlier.length) == earlier.etag;
 }
 
 }  // namespace dogfs::nodes

@@ -12,4 +12,11 @@ namespace dogfs::nodes {
 Task<Result<metadata::FileLocation>> locate_growing(Client& client, metadata::FileHandle file,
                                                     uint64_t offset);
 
+// The status and the location of a file at one moment, with the bytes of its open block. The query
+// must have `locate`. kUnavailable: the file keeps changing.
+Task<Result<metadata::InodeFound>> inspect_with_tail(Client& client, metadata::InodeQuery query);
+
+// Whether a later lookup proves that the file still begins with the bytes of the earlier lookup.
+bool has_kept_bytes(const metadata::ObjectVersion& earlier, const metadata::ObjectVersion& later);
+
 }  // namespace dogfs::nodes

@@ -110,6 +110,7 @@ Task<s3::Result<>> ObjectStore::add_digests(CopyAttempt& copy) {
   ObjectBody body(env_, file, {.length = copy.source.length, .checksum = copy.how.checksum});
   for (;;) {
     const auto bytes = co_await body.read(kReadAtOnce);
+    if (file.is_outdated()) co_return std::unexpected(refusal_of(metadata::ObjectOutcome::kStale));
     if (!bytes) co_return std::unexpected(*body.refusal());
     if (bytes->empty()) break;
   }
@@ -137,6 +138,7 @@ Task<ObjectStore::Copied> ObjectStore::rewrite(CopyAttempt& copy) {
                         source.etag.size() <= limits::kLabelNameBytesMax;
   if (in_place) object.conditions.match = {source.etag};
   auto stored = co_await put(copy.to, body, std::move(object));
+  if (!stored && file.is_outdated()) co_return metadata::ObjectOutcome::kStale;
   if (!stored && in_place && stored.error().code == s3::ErrorCode::kPreconditionFailed)
     co_return metadata::ObjectOutcome::kStale;
   CO_TRY_VOID(stored);
@@ -159,7 +161,11 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
     if (rotated) co_return co_await rewrite(copy);
   }
   const Labels plain = copy.labels;
-  if (digests) CO_TRY_VOID(co_await add_digests(copy));
+  if (digests) {
+    const auto added = co_await add_digests(copy);
+    if (!added && is_stale(added.error())) co_return metadata::ObjectOutcome::kStale;
+    CO_TRY_VOID(added);
+  }
   if (!checksum_of(copy.labels)) take_checksum(copy.labels, source.labels);
   set_kms_label(copy.labels, chosen);
   auto changed = co_await submit(

@@ -18,13 +18,6 @@ metadata::KeyRange within_bounds(metadata::KeyRange range) {
   return range;
 }
 
-// Whether a later lookup shows that the file still begins with the bytes of the earlier lookup.
-bool has_kept_bytes(const metadata::ObjectVersion& earlier, const metadata::ObjectVersion& later) {
-  if (later.file != earlier.file) return false;
-  if (!earlier.appending) return later.changes == earlier.changes;
-  return metadata::etag_at_length(later.etag, earlier.length) == earlier.etag;
-}
-
 }  // namespace
 
 s3::Result<std::vector<std::string>> condition_etags(std::string_view header, bool strong) {

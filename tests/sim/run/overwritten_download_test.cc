@@ -5,9 +5,14 @@
 #include <tuple>
 #include <utility>
 
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/read.hpp>
+#include <boost/asio/write.hpp>
+
 #include "core/env/nursery.h"
 #include "nodes/client/appender.h"
 #include "nodes/client/client.h"
+#include "nodes/client/memory_stream.h"
 #include "nodes/gateway/gateway.h"
 #include "nodes/gateway/objects/file_source.h"
 #include "sim/run/runner/drills/drill_stage.h"
@@ -23,16 +28,25 @@ namespace {
 constexpr int kOverwrittenFiles = 4;
 constexpr int kDownloadsPerOverwrite = 24;
 
-struct OverwrittenDownloads {
-  Task<> run_gateway(Env& env) const {
-    nodes::GatewayOptions options;
-    options.listen = cluster.gateway_address("gateway");
-    options.client = cluster.client_options();
-    options.s3.keys = {visitor_key()};
-    nodes::Gateway gateway(env, std::move(options));
-    std::ignore = co_await gateway.run();
-  }
+Task<> serve_overwritten(Env& env, Cluster& cluster) {
+  nodes::GatewayOptions options;
+  options.listen = cluster.gateway_address("gateway");
+  options.client = cluster.client_options();
+  options.s3.keys = {visitor_key()};
+  nodes::Gateway gateway(env, std::move(options));
+  std::ignore = co_await gateway.run();
+}
 
+void start_for_overwrites(DrillStage& stage) {
+  stage.cluster().start();
+  stage.world().run_for(5s);
+  Host& gateway = stage.world().add_host("gateway", {});
+  gateway.set_main([&](Env& env) { return serve_overwritten(env, stage.cluster()); });
+  gateway.boot();
+  stage.world().run_for(1s);
+}
+
+struct OverwrittenDownloads {
   Task<> download(Env& env, std::string path, Duration delay) {
     co_await env.sleep(delay);
     GatewayConnection connection(env, cluster.gateway_address("gateway"));
@@ -45,22 +59,6 @@ struct OverwrittenDownloads {
 
   static Task<> remove(Desk desk, std::string path) {
     CHECK(co_await desk.client.remove(path, false));
-  }
-
-  static Task<> copy_moved_source(Desk desk, Kernel& kernel, std::string name, bool overwrites) {
-    const auto found = co_await desk.client.ask_objects<metadata::ObjectFound>(
-        metadata::ObjectQuery{{{"bucket"}, name}});
-    const metadata::ObjectVersion object = found.value().object.value();
-    nodes::FileSource source(desk.client, object.file, 0, object.length);
-    source.expect("bucket", object);
-    if (overwrites) {
-      const auto file = co_await kernel.open(kernel.root(), name, {1, {.writes = true}});
-      CHECK(co_await kernel.write(file.value(), 0, Buffer::take(std::string("longer"))));
-      CHECK(co_await kernel.close(file.value()));
-    }
-    CHECK(co_await desk.client.rename("/bucket/" + name, "/bucket/moved"));
-    const auto bytes = co_await source.read(object.length);
-    CHECK_EQ(bytes.has_value(), !overwrites);
   }
 
   Task<> race(Desk desk, Kernel& kernel, Nursery& downloads, std::string name) {
@@ -85,9 +83,6 @@ struct OverwrittenDownloads {
       co_await nursery(desk.env, [&](Nursery& downloads) {
         return race(desk, kernel, downloads, std::to_string(i));
       });
-    if (directory != "/bucket") co_return;
-    co_await copy_moved_source(desk, kernel, "0", false);
-    co_await copy_moved_source(desk, kernel, "1", true);
   }
 
   Task<> mount_and_race(Desk desk) {
@@ -103,21 +98,185 @@ struct OverwrittenDownloads {
   std::map<std::string, std::set<std::string>> bodies;  // by ETag
 };
 
-TEST_CASE("a download or a copy has the bytes of its ETag while a mount writes") {
+TEST_CASE("a download has the bytes of its ETag while a mount writes") {
   for (const std::string directory : {"/bucket", "/.plain", "/.removed"}) {
     CAPTURE(directory);
     const RunOptions options;
     DrillStage stage(1, {}, true, options);
     OverwrittenDownloads trial{stage.cluster(), directory, directory == "/.removed", {}};
-    stage.cluster().start();
-    stage.world().run_for(5s);
-    Host& gateway = stage.world().add_host("gateway", {});
-    gateway.set_main([&](Env& env) { return trial.run_gateway(env); });
-    gateway.boot();
-    stage.world().run_for(1s);
+    start_for_overwrites(stage);
     REQUIRE(stage.perform("downloads", [&](Desk desk) { return trial.mount_and_race(desk); }));
     for (const auto& [etag, bodies] : trial.bodies) CHECK_EQ(bodies.size(), 1);
   }
+}
+
+struct OverwrittenSources {
+  enum class Then { kStays, kMoves, kMovesWithOldTime, kGrows };
+  enum class Change { kOverwrite, kAppend, kRemoval };
+
+  Task<> put(std::string name, std::string bytes) const {
+    nodes::MemorySource source(std::move(bytes));
+    CHECK(co_await desk.client.put("/bucket/" + name, source, {.overwrite = true}));
+  }
+
+  Task<> append(std::string name, std::string bytes) const {
+    const auto appender = co_await desk.client.open_append("/bucket/" + name, {.create = true});
+    CHECK(co_await appender.value()->append(Buffer::take(std::move(bytes))));
+  }
+
+  Task<> overwrite(std::string name, std::string bytes) {
+    const auto file = co_await kernel.open(kernel.root(), name, {1, {.writes = true}});
+    CHECK(co_await kernel.write(file.value(), 0, Buffer::take(std::move(bytes))));
+    CHECK(co_await kernel.close(file.value()));
+  }
+
+  Task<metadata::ObjectVersion> look_up(std::string name) const {
+    const auto found = co_await desk.client.ask_objects<metadata::ObjectFound>(
+        metadata::ObjectQuery{{{"bucket"}, name}});
+    co_return found.value().object.value();
+  }
+
+  Task<std::string> read(metadata::ObjectVersion object) const {
+    nodes::FileSource source(desk.client, object.file, 0, object.length);
+    source.expect("bucket", object);
+    const auto bytes = co_await source.read(object.length);
+    CHECK((bytes || bytes.error().is(Code::kUnavailable)));
+    co_return std::string(bytes ? bytes->text() : "refused");
+  }
+
+  Task<> expect_refusal(metadata::ObjectVersion object, Duration delay) const {
+    co_await desk.env.sleep(delay);
+    while (co_await desk.client.locate(object.file, 0)) CHECK_EQ(co_await read(object), "refused");
+  }
+
+  // A copy has all bytes of an inline file once it has opened the file.
+  Task<> remove_during(Nursery& copies) {
+    co_await put("inline", "old");
+    const metadata::ObjectVersion object = co_await look_up("inline");
+    co_await overwrite("inline", "new");
+    CHECK(co_await desk.client.remove("/bucket/inline", false, true));
+    co_await desk.env.sleep(29900ms);  // a removed file lingers for 30 seconds
+    CHECK(co_await desk.client.locate(object.file, 0));
+    for (int i = 0; i < 4; ++i) copies.spawn(expect_refusal(object, i * 700us));
+    co_await copies.join();
+  }
+
+  // The bytes that a copy gets of a source that was "old" at its lookup.
+  Task<std::string> copy(bool appending, bool overwrites, Then then) {
+    const std::string name = std::to_string(++files);
+    const std::string path = "/bucket/" + name;
+    co_await (appending ? append(name, "old") : put(name, "old"));
+    const metadata::ObjectVersion object = co_await look_up(name);
+    if (overwrites) co_await overwrite(name, "new");
+    if (then == Then::kGrows) co_await append(name, "more");
+    if (then == Then::kMovesWithOldTime)
+      CHECK(co_await desk.client.set_attributes({.path = path, .modified = object.modified}));
+    if (then == Then::kMoves || then == Then::kMovesWithOldTime)
+      CHECK(co_await desk.client.rename(path, path + ".moved"));
+    co_return co_await read(object);
+  }
+
+  Task<> copy_through_s3(Duration delay) {
+    co_await desk.env.sleep(delay);
+    const std::string path = fmt::format("/bucket/{}", ++files);
+    nodes::S3Request request{.method = "PUT", .path = path};
+    request.headers.add("x-amz-copy-source", "/bucket/source");
+    request.headers.add("x-amz-checksum-algorithm", "SHA256");
+    GatewayConnection connection(desk.env, gateway);
+    CHECK_EQ((co_await connection.ask(request, visitor_key(), 0s)).value().status, 200);
+    const auto copied = co_await connection.ask({.path = path}, visitor_key(), 0s);
+    CHECK((copied && (copied->body == "old" || copied->body == "longer")));
+  }
+
+  Task<> overwrite_during(Nursery& copies) {
+    co_await put("source", "old");
+    for (int i = 0; i < kDownloadsPerOverwrite; ++i) copies.spawn(copy_through_s3(i * 500us));
+    co_await desk.env.sleep(3ms);
+    co_await overwrite("source", "longer");
+    co_await copies.join();
+  }
+
+  Task<> check_copies() {
+    using enum Then;
+    for (const bool appending : {false, true})
+      for (const Then then : {kStays, kMoves, kMovesWithOldTime, kGrows}) {
+        const std::string bytes = co_await copy(appending, true, then);
+        CHECK_MESSAGE(bytes == "refused", appending, " ", std::to_underlying(then));
+      }
+    co_await nursery(desk.env, [this](Nursery& copies) { return remove_during(copies); });
+    co_await nursery(desk.env, [this](Nursery& copies) { return overwrite_during(copies); });
+    CHECK_EQ(co_await copy(false, false, kMoves), "old");
+    CHECK_EQ(co_await copy(true, false, kMoves), "old");
+    CHECK_EQ(co_await copy(true, false, kGrows), "old");
+  }
+
+  // The answer for an archive whose second file changes while the first waits for the client.
+  Task<std::string> archive(std::string version, Change change) {
+    const std::string name = fmt::format("second{}", ++files);
+    co_await (change == Change::kOverwrite ? put(name, "old bytes") : append(name, "old bytes"));
+    nodes::S3Request request{.path = "/api/v1/archive",
+                             .query = {{"path", "/bucket"}, {"name", "first"}, {"name", name}}};
+    request.headers.add("connection", "close");
+    std::string head = nodes::signed_head({.address = gateway, .key = visitor_key()}, request,
+                                          "UNSIGNED-PAYLOAD", desk.env.wall_now().seconds());
+    head.replace(head.find("HTTP/1.1"), version.size(), version);
+    Stream stream = (co_await desk.env.network().connect(gateway)).value();
+    co_await asio::async_write(stream, asio::buffer(head), asio::use_awaitable);
+    co_await desk.env.sleep(100ms);
+    if (change == Change::kOverwrite) co_await overwrite(name, "new and longer");
+    if (change == Change::kAppend) co_await append(name, "more");
+    if (change == Change::kRemoval)
+      CHECK(co_await desk.client.remove("/bucket/" + name, false, true));
+    std::string answer;
+    co_await asio::async_read(stream, asio::dynamic_buffer(answer),
+                              asio::as_tuple(asio::use_awaitable));
+    CHECK(answer.contains(" 200 "));
+    co_return answer;
+  }
+
+  Task<> check_archives() {
+    const std::string end_record = "PK\5\6";
+    co_await put("first", std::string(5 << 20, 'x'));
+    const std::string chunked = co_await archive("HTTP/1.1", Change::kOverwrite);
+    CHECK((chunked.contains("new and longer") && chunked.contains(end_record)));
+    const std::string fixed = co_await archive("HTTP/1.0", Change::kOverwrite);
+    CHECK_FALSE(fixed.contains(end_record));
+    const std::string grown = co_await archive("HTTP/1.0", Change::kAppend);
+    CHECK((grown.contains("old bytesPK") && grown.contains(end_record)));
+    const std::string removed = co_await archive("HTTP/1.1", Change::kRemoval);
+    CHECK((!removed.contains("second") && removed.contains(end_record)));
+  }
+
+  using Check = Task<> (OverwrittenSources::*)();
+
+  static Task<> mount_and_check(Desk desk, Address gateway, Check check) {
+    CHECK(co_await desk.client.make_directory("/bucket", true, {}));
+    Kernel kernel(desk.env, desk.client, {.path = "/bucket"});
+    OverwrittenSources trial{desk, kernel, std::move(gateway)};
+    CHECK(co_await kernel.serve([&] { return (trial.*check)(); }));
+  }
+
+  static void run(Check check) {
+    const RunOptions options;
+    DrillStage stage(1, {}, true, options);
+    start_for_overwrites(stage);
+    REQUIRE(stage.perform("reads", [&](Desk desk) {
+      return mount_and_check(desk, stage.cluster().gateway_address("gateway"), check);
+    }));
+  }
+
+  Desk desk;
+  Kernel& kernel;
+  Address gateway;
+  int files = 0;
+};
+
+TEST_CASE("a copy takes no bytes that a mount has written since its lookup") {
+  OverwrittenSources::run(&OverwrittenSources::check_copies);
+}
+
+TEST_CASE("an archive does not cut a file that a mount has written to its planned length") {
+  OverwrittenSources::run(&OverwrittenSources::check_archives);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // A folder, or some entries of it, as one ZIP archive. All files are found and judged before the
-// first byte is sent, so a refusal is an ordinary error. A file that is replaced before its turn is
+// first byte is sent, so a refusal is an ordinary error. A file that is changed before its turn is
 // sent as it is then, and a file that is deleted is left out. So the answer has no fixed length.
 
 #include <deque>
@@ -10,6 +10,7 @@
 #include "core/s3/checksums/digest.h"
 #include "nodes/gateway/http/download.h"
 #include "nodes/gateway/http/transfer_options.h"
+#include "nodes/gateway/objects/growing_files.h"
 #include "nodes/gateway/rest/decisions.h"
 #include "nodes/gateway/rest/files/downloads.h"
 #include "nodes/gateway/rest/files/key_pages.h"
@@ -156,6 +157,7 @@ class ArchivePlan {
     // Until the file's turn its name is not encoded. An empty name: the file was left out.
     ZipEntry entry;
     metadata::FileHandle handle;
+    uint64_t changes = 0;  // when the file had the planned length and time
   };
   struct Choice {
     std::string path;
@@ -187,7 +189,7 @@ class ArchivePlan {
     const uint64_t steps = 1 + (bytes_ / kPlanBytesStep);
     CO_TRY_VOID(co_await call_.exchange.reserve(kDownloadMemory + (steps * kPlanBytesStep)));
     entry.name = std::move(name);
-    files_.push_back({std::move(entry), object.file});
+    files_.push_back({std::move(entry), object.file, object.changes});
     co_return Result<void>();
   }
 
@@ -211,12 +213,35 @@ class ArchivePlan {
     co_return std::move(found);
   }
 
+  static std::unexpected<Error> length_is_fixed(std::string_view name) {
+    return fail(Code::kNotFound, "{} changed, and the archive's length is fixed; use HTTP/1.1",
+                metadata::shown(name));
+  }
+
+  // A mount changes a file in place, so the entry takes its length and time from the answer that
+  // locates its bytes. Links, files that are gone, and servers without mounts give no location.
+  Task<Result<std::optional<metadata::FileLocation>>> locate(File& file) {
+    if (file.entry.length == 0) co_return std::nullopt;
+    const metadata::InodeQuery query{.inode = {file.handle, {}}, .locate = {{0, UINT64_MAX}}};
+    auto found = co_await inspect_with_tail(call_.client, query);
+    if (!found && !found.error().is(Code::kUnsupported) && !found.error().is(Code::kInvalid))
+      co_return fail(found.error());
+    if (!found || !found->location) co_return std::nullopt;
+    if (found->status.links == 0 && found->status.length < file.entry.length)
+      co_return fail(Code::kNotFound, "the file was removed, and its open block with it");
+    if (found->status.changes != file.changes)
+      file.entry = {.length = found->status.length, .modified = found->status.modified.seconds()};
+    co_return std::move(found->location);
+  }
+
   // False: the file is gone, and nothing was sent.
-  Task<Result<bool>> send_entry(ZipEntry& entry, metadata::FileHandle handle) {
+  Task<Result<bool>> send_entry(ZipEntry& entry, metadata::FileHandle handle,
+                                std::optional<metadata::FileLocation> location) {
     EntrySink sink(*download_, entry);
     if (entry.length > 0) {
       GetOptions options = get_options(call_.exchange.request(), {0, entry.length});
       options.file = handle;
+      options.location = std::move(location);
       options.hold = true;
       const auto read = co_await call_.client.get("/", sink, std::move(options));
       if (!read && read.error().is(Code::kNotFound) && !sink.begun()) co_return false;
@@ -230,22 +255,27 @@ class ArchivePlan {
   Task<Result<void>> send_file(Choice choice, File& file) {
     const std::string name = std::exchange(file.entry.name, {});
     for (int attempt = 0; attempt < kFileAttemptsMax; ++attempt) {
+      const uint64_t planned = file.entry.length;
+      auto location = co_await locate(file);
+      if (!location && !location.error().is(Code::kNotFound)) co_return fail(location.error());
+      if (file.entry.length != planned && !call_.exchange.takes_chunks())
+        co_return length_is_fixed(name);
       ZipEntry entry = entry_of(name, file.entry.length, file.entry.modified, directory_.offset);
-      CO_TRY(sent, co_await send_entry(entry, file.handle));
-      if (sent) {
+      Result<bool> sent = false;
+      if (location) sent = co_await send_entry(entry, file.handle, *std::move(location));
+      CO_TRY_VOID(sent);
+      if (*sent) {
         file.entry = std::move(entry);
         co_return Result<void>();
       }
-      if (!call_.exchange.takes_chunks())
-        co_return fail(Code::kNotFound,
-                       "{} changed, and the archive's length is fixed; use HTTP/1.1",
-                       metadata::shown(name));
+      if (!call_.exchange.takes_chunks()) co_return length_is_fixed(name);
       const auto successor = co_await find_successor(choice, name);
       if (!successor && is_no_file(successor.error())) co_return Result<void>();
       CO_TRY_VOID(successor);
       CO_TRY_VOID(check_needs_no_key(*successor, name));
       file = {{.length = successor->length, .modified = successor->modified.seconds()},
-              successor->file};
+              successor->file,
+              successor->changes};
     }
     co_return fail(Code::kUnavailable, "{} is replaced faster than it can be read; try again",
                    metadata::shown(name));

@@ -73,26 +73,6 @@ Result<metadata::ObjectVersion> refuse_directory(std::string_view path) {
               metadata::shown(path));
 }
 
-// An open block takes further questions. Their answers count if the file has only grown meanwhile.
-Task<Result<metadata::InodeFound>> inspect_with_tail(Client& client, metadata::InodeQuery query) {
-  CO_TRY(found, co_await client.ask_objects<metadata::InodeFound>(query));
-  for (int attempt = 0; found.status.appending; ++attempt) {
-    if (attempt == kReadAttempts)
-      co_return fail(Code::kUnavailable, "{} keeps changing; try again",
-                     metadata::shown(query.path));
-    auto location = co_await locate_growing(client, found.status.file, query.locate->offset);
-    if (!location && !location.error().is(Code::kNotFound)) co_return fail(location.error());
-    CO_TRY(later, co_await client.ask_objects<metadata::InodeFound>(query));
-    if (location && later.status.appending && later.status.contents == found.status.contents) {
-      found.status.length = location->length;
-      found.location = *std::move(location);
-      break;
-    }
-    found = std::move(later);
-  }
-  co_return std::move(found);
-}
-
 // A mount changes a file in place, so the ETag and the location must come from one answer. Servers
 // that do not know the question have no mounts.
 Task<Result<std::optional<metadata::FileLocation>>> locate_with_attributes(
@@ -136,6 +116,7 @@ Task<Result<ReadableFile>> find_plain_file(RestCall& call, std::string path,
   }
   metadata::ObjectVersion& file = out.file;
   file.file = {.home = attributes.home, .file = attributes.id};
+  file.changes = attributes.changes;
   file.length = attributes.length;
   file.modified = attributes.modified;
   file.etag = file_etag(attributes);
