@@ -36,6 +36,12 @@ bool is_for_caller(Obstacle obstacle) {
          obstacle == Obstacle::kOtherGroup;
 }
 
+// The upload may have expired, and then only storing its bytes again can overcome a refusal.
+bool commits_upload(const metadata::Operation& operation) {
+  const auto* write = std::get_if<metadata::WriteInode>(&operation);
+  return write != nullptr && write->bytes && write->bytes->upload;
+}
+
 }  // namespace
 
 std::unexpected<Failure> ClusterCalls::failure(std::string_view path, const Error& error) const {
@@ -79,6 +85,7 @@ Task<Result<metadata::InodeChanged>> ClusterCalls::execute(metadata::Operation o
     auto done = co_await session.execute_for<metadata::InodeChanged>(operation);
     if (done) parts_.clock.hear(done->value.time, asked);
     if (done) co_return std::move(done->value);
+    if (commits_upload(operation)) co_return fail(std::move(done).error());
     if (!co_await outwait(done.error(), &backoff)) co_return fail(std::move(done).error());
   }
 }
