@@ -96,12 +96,13 @@ Task<Attempt<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
   // The time of a name that is not passed on yet would lose against this change.
   if (!change.attributes.modified) change.attributes.modified = inode->unsent_time;
   inode->unsent_time.reset();
+  const Instant asked = parts_.env.now();
   CO_TRY(done, co_await change_names(user, {inode}, [&]() -> metadata::Operation {
            return metadata::WriteInode{.inode = inode->full_name(), .change = change.attributes};
          }));
   if (parts_.is_users()) parts_.inodes.drop_kept();  // the mode guards all names below
   parts_.inodes.outdate(*inode);
-  parts_.inodes.accept(*inode, std::move(done.status), parts_.inodes.now());
+  parts_.inodes.accept(*inode, std::move(done.status), {asked, parts_.inodes.now().own_changes});
   co_return Attempt<>();
 }
 

@@ -171,12 +171,8 @@ Task<Outcome<Created>> FileSystem::create(Caller caller, NodeNumber directory, s
     if (!retry) co_return ask_for_retry(caller);
     CO_TRY(parent, parts_.inodes.held(directory));
     auto existing = co_await open_existing(caller, std::move(parent), name, mode);
-    if (existing) {
-      // The name must not outlast the doubt from a move that the mount has seen meanwhile.
-      Entry& entry = existing->entry;
-      entry.valid_for -= std::min(entry.valid_for, parts_.env.now() - asked);
-      entry = barrier_.lend(directory, stored_name(name), entry, asked);
-    }
+    if (existing)
+      existing->entry = barrier_.lend(directory, stored_name(name), existing->entry, asked);
     constexpr int kCreateAttemptsMax = 16;
     const bool is_gone = !existing && (existing.error().is(metadata::Obstacle::kMissing) ||
                                        existing.error().is(Code::kNotFound));

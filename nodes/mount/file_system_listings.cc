@@ -166,9 +166,7 @@ Entry FileSystem::listed_entry(const Listing& listing, const metadata::ListEntry
     return {};
   }
   names_.keep_name(listing.directory, listed.name, {listing.asked, inode});
-  Entry entry = entry_of(*inode);
-  entry.valid_for -= std::min(entry.valid_for, age);
-  return barrier_.lend(parts_.inodes.number_of(*listing.directory), listed.name, entry,
+  return barrier_.lend(parts_.inodes.number_of(*listing.directory), listed.name, entry_of(*inode),
                        listing.asked.when);
 }
 

@@ -62,7 +62,6 @@ Task<Outcome<Entry>> FileSystem::look_up(NodeNumber directory, std::string name,
   if (parts_.inodes.number_of(*inode) == kRootNode) co_return refuse(ELOOP);
   CO_TRY_VOID(co_await learn_owners(inode));
   Entry entry = hand_out(inode);
-  entry.valid_for -= std::min(entry.valid_for, parts_.env.now() - asked);
   if (kept) entry.valid_for = std::min(entry.valid_for, parts_.inodes.kept_for(kept->asked.when));
   co_return barrier_.lend(directory, std::move(name), entry, asked);
 }
@@ -186,18 +185,18 @@ Task<Outcome<Entry>> FileSystem::link(Caller caller, NodeNumber node, NodeNumber
   if (inode->is_directory()) co_return refuse(EPERM);
   CO_TRY_VOID(co_await writes_.drain(inode));
   CO_TRY(parent, directory_to_change(directory, name));
+  const Instant asked = parts_.env.now();
   auto linked = co_await change_names(caller.uid, {parent, inode}, [&]() -> metadata::Operation {
     return metadata::LinkEntry{parent->path_of(name), parent->file.file, inode->full_name()};
   });
   // Another client has removed or replaced the file. After ESTALE the kernel looks its name up
   // again.
   if (!linked && linked.error() == ENOENT) co_return refuse(ESTALE);
-  const Instant asked = parts_.env.now();
   CO_TRY(made, std::move(linked));
   // The kernel keeps the earlier name, which an open no longer checks.
   parts_.inodes.find_at(*inode, parent, name);
   parts_.inodes.outdate(*inode);
-  parts_.inodes.accept(*inode, std::move(made.status), parts_.inodes.now());
+  parts_.inodes.accept(*inode, std::move(made.status), {asked, parts_.inodes.now().own_changes});
   note_name_change(parent, made.time, 0);
   co_return barrier_.lend(directory, std::move(name), hand_out(inode), asked);
 }

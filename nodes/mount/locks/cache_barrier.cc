@@ -23,7 +23,10 @@ Task<> run_next_checks(const std::vector<std::function<Task<>()>>* checks, size_
 
 }  // namespace
 
+// The kernel counts from the reply, but others may have changed the name since the request.
 Entry CacheBarrier::lend(NodeNumber directory, std::string name, Entry entry, Instant asked) {
+  const Duration left = std::max(asked + parts_.options.cache_for - parts_.env.now(), Duration());
+  entry.valid_for = std::min(entry.valid_for, left);
   if (!parts_.inodes.may_cache(asked)) entry.valid_for = entry.stat.valid_for = {};
   note_name(directory, std::move(name), entry.node);
   return entry;

@@ -1,12 +1,14 @@
 // A mount and another client of one file, in orders that randomised runs meet too rarely.
 #include <cerrno>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "nodes/client/client.h"
 #include "sim/run/runner/drills/drill_stage.h"
 #include "sim/run/workloads/mounts/kernel.h"
 #include "sim/run/workloads/objects/object_calls.h"
+#include "sim/world/fabric.h"
 
 #include "tests/doctest.h"
 
@@ -154,6 +156,46 @@ std::string run_beside_client(CallsBesideClient calls) {
   std::string result;
   stage_mounts([&](Desk desk) { return mount_beside_client(desk, calls, result); });
   return result;
+}
+
+constexpr Duration kMountReplyDelay = 400ms;
+
+void check_aged(std::string_view call, Duration valid_for) {
+  CAPTURE(call);
+  CHECK_GT(to_ms(valid_for), 0);
+  CHECK_LE(to_ms(valid_for + kMountReplyDelay), to_ms(mount::MountOptions().cache_for));
+}
+
+SystemCall<std::string> change_with_late_replies(mount::FileSystem& files) {
+  const mount::Caller root{0, 0, 1};
+  mount::NewInode directory{.mode = 0755};
+  directory.is_directory = true;
+  CO_TRY(made, co_await files.make(root, mount::kRootNode, "directory", directory));
+  check_aged("mkdir", made.valid_for);
+  CO_TRY(created, co_await files.create(root, made.node, "first", 0644, {.reads = true}));
+  check_aged("create", created.entry.valid_for);
+  CO_TRY(linked, co_await files.link(root, created.entry.node, made.node, "second"));
+  check_aged("link", linked.valid_for);
+  check_aged("the status of a link", linked.stat.valid_for);
+  CO_TRY(changed, co_await files.set_stat(root, made.node, {.mode = 0700}, 0));
+  check_aged("chmod", changed.valid_for);
+  co_return "changed";
+}
+
+TEST_CASE("the time that a reply was under way counts against the kernel's caches") {
+  const RunOptions options;
+  DrillStage stage(1, {}, true, options);
+  stage.cluster().start();
+  stage.world().run_for(5s);
+  for (const Host* server : stage.cluster().metadata())
+    stage.world().fabric().clog(*server, stage.world().host("operator"), kMountReplyDelay);
+  const CallsBesideClient calls = [](Kernel& one, nodes::Client&) {
+    return change_with_late_replies(one.file_system());
+  };
+  std::string result;
+  CHECK(
+      stage.perform("mounts", [&](Desk desk) { return mount_beside_client(desk, calls, result); }));
+  CHECK_EQ(result, "changed");
 }
 
 TEST_CASE("a mount that learns of another's write by its own close reads the new bytes") {
