@@ -4,6 +4,7 @@
 #include "core/namespace/api/path.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/write_back.h"
+#include "nodes/transport/session.h"
 
 namespace dogfs::mount {
 namespace {
@@ -138,6 +139,11 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     const bool lost_upload =
         !done && stored.way == Way::kUpload &&
         (done.error().is(Code::kNotFound) || done.error().is(Code::kPrecondition));
+    // Lasting refusals have those codes, too. Only a lost lease is an outage, which has no limit.
+    if (lost_upload && stored.lease && attempt + 1 == kPayloadAttemptsMax) {
+      const metadata::RenewLease renewal{stored.lease->id(), stored.lease->epoch()};
+      if (!co_await parts_.puts.session.execute(renewal)) co_return refuse(Code::kUnavailable);
+    }
     if (obstacle == Obstacle::kNeedsBlocks || leaves_pack)
       way = way_after(stored.way);
     else if (obstacle != Obstacle::kNeedsKey && !lost_upload)
