@@ -331,8 +331,10 @@ void Cluster::restart_if_ended(Host& host) {
   const uint64_t trouble = disk_trouble(host);
   const bool hung = hung_.erase(host.name()) > 0;
   const bool troubled = hung || trouble != trouble_seen_[host.name()];
-  const bool revoked =
-      keyring_.servers().at(host.name()).exposed && std::ranges::count(chunk_, &host) > 0;
+  const Keyring::Server& server = keyring_.servers().at(host.name());
+  // A refusal ends a metadata server only while it has a token and no certificate.
+  const bool joins = server.token && certified_trust(host) == nullptr;
+  const bool revoked = server.exposed && (server.role == trust::Role::kChunk || joins);
   if (!blank_.contains(host.name()) && host.mounted() && !troubled && !revoked &&
       !builds_.is_left_behind(host.name()))
     unexplained_ends_.push_back(host.name());

@@ -84,15 +84,17 @@ Task<nodes::TrustOptions> Keyring::options_for(Env& env, Host& host, bool founds
   if (!secure()) co_return options;
   Server& server = servers_.at(host.name());
   const bool blank = host.mounted() && !has_file(server, "trust");
-  // As the manual says, a member gets its first certificate without a token.
-  const bool is_member = server.role == trust::Role::kMetadata && !server.exposed &&
-                         security_ != Security::kRequired && has_file(server, "identity");
   const bool was_unmounted = std::exchange(server.unmounted, !host.mounted());
   const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
   if ((blank && lost) || was_unmounted || server.unmounted)
     history_.confirmations.forget(host.name(), world_.now());
   server.exposed |= server.unmounted;
   server.remounted |= was_unmounted;
+  // As the manual says, a member gets its first certificate without a token. That includes a server
+  // whose removal was asked for: the leader that would make its token may need its vote.
+  const bool may_be_refused = server.remounted || (server.exposed && history_.required_since > 0);
+  const bool is_member = server.role == trust::Role::kMetadata && !may_be_refused &&
+                         security_ != Security::kRequired && has_file(server, "identity");
   if (founds && security_ == Security::kRequired)
     options.foundation = foundation_;
   else if (blank && issues_tokens_ && !is_member)

@@ -30,6 +30,13 @@ bool is_of_retired_authority(const SecurityOperator::Loot& loot, const trust::St
   return newest != state.authorities.rend() && newest->retired;
 }
 
+bool was_used_for_revoked_key(const trust::JoinToken& token, const trust::State& state) {
+  const auto known = state.tokens.find(trust::token_digest(token.secret));
+  if (known == state.tokens.end()) return false;
+  const auto row = state.servers.find(known->second.used_by.value_or(crypto::Key{}));
+  return row != state.servers.end() && row->second.standing == trust::Standing::kRevoked;
+}
+
 Task<> beside(Env& env, nodes::SecurityAdmin& admin, Task<> work) {
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(admin.run());
@@ -156,13 +163,20 @@ bool SecurityOperator::lost_its_key(const Keyring::Server& server) const {
 bool SecurityOperator::lost_its_first_key(const Keyring::Server& server) const {
   Host& host = *server.host;
   if (!server.remounted || server.unmounted || server.token || !host.up()) return false;
-  return host.process()->env().trust() != nullptr && certified_trust(host) == nullptr &&
+  trust::Trust* held = host.process()->env().trust();
+  if (held == nullptr || certified_trust(host) != nullptr) return false;
+  // The loot lacks a key whose certificate never arrived, or was held only between two reports.
+  const auto is_its_other_key = [&](const auto& row) {
+    return row.second.name == host.name() && row.first != held->identity()->proof.key;
+  };
+  return std::ranges::any_of(state().servers, is_its_other_key) ||
          std::ranges::any_of(loot_, [&](const auto& loot) {
            return loot.second.server == host.name() && loot.second.pinned;
          });
 }
 
 // Retiring an authority ends the tokens that name it, and the keys that it has only just certified.
+// A removal or a revocation may end the key of a token before its server has saved the certificate.
 bool SecurityOperator::lost_its_token(const Keyring::Server& server) const {
   if (!server.token || server.unmounted || !server.host->up() ||
       spent_tokens_.contains(trust::token_digest(server.token->secret)))
@@ -170,8 +184,9 @@ bool SecurityOperator::lost_its_token(const Keyring::Server& server) const {
   const bool retired = std::ranges::any_of(state().authorities, [&](const trust::Authority& old) {
     return old.retired && trust::fingerprint_of(old.key) == server.token->authority;
   });
+  const bool revoked = server.exposed && was_used_for_revoked_key(*server.token, state());
   trust::Trust* held = server.host->process()->env().trust();
-  if (!retired || held == nullptr) return false;
+  if ((!retired && !revoked) || held == nullptr) return false;
   const auto row = state().servers.find(held->identity()->proof.key);
   return row == state().servers.end() || !row->second.valid();
 }
