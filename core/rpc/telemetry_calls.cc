@@ -4,11 +4,12 @@
 
 #include "core/env/env.h"
 #include "core/proto/rpc.pb.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::rpc {
 namespace {
 
-constexpr Duration kTelemetryLimit = 3s;
+constexpr Duration kTelemetryLimit = waits::kDiskAnswer;
 
 Buffer encode_log_records(const std::vector<LogRecord>& records) {
   proto::LogLines message;

@@ -16,6 +16,7 @@
 #include "core/env/stored_range.h"
 #include "core/rpc/frame.h"
 #include "core/rpc/method.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::rpc {
 
@@ -64,13 +65,13 @@ struct Call {
 };
 
 struct Options {
-  Duration connect_limit = 2s;  // connect and handshake; of a server, the handshake
-  Duration backoff_min = 50ms;  // after a failed connect; doubles, with jitter
+  Duration connect_limit = waits::kConnect;  // connect and handshake; of a server, the handshake
+  Duration backoff_min = 50ms;               // after a failed connect; doubles, with jitter
   Duration backoff_max = 1s;
-  Duration ping_after = 2s;                          // nothing heard for this long
-  Duration silent_limit = 8s;                        // then the connection is taken for dead
-  Duration linger = 300ms;                           // to let the peer read why it is refused
-  uint64_t window = limits::kConnectionWindowBytes;  // received bytes held for handlers or callers
+  Duration ping_after = waits::kPingEvery;            // nothing heard for this long
+  Duration silent_limit = waits::kConnectionSilence;  // then the connection is taken for dead
+  Duration linger = waits::kGoodbye;                  // to let the peer read why it is refused
+  uint64_t window = limits::kConnectionWindowBytes;   // received bytes held for handlers or callers
 };
 
 // Counts since the start, for status. Indexed by Reason: why connections were ended.

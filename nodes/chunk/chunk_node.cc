@@ -6,6 +6,7 @@
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
 #include "core/rpc/telemetry_calls.h"
+#include "core/rpc/waits.h"
 #include "nodes/chunk/appends/append_service.h"
 #include "nodes/chunk/appends/append_worker.h"
 #include "nodes/chunk/client_activity.h"
@@ -25,7 +26,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kHandlersPerConnection = 64;
-constexpr Duration kUploadSilence = 30s;  // then an upload is given up
+constexpr Duration kUploadSilence = waits::kShardWork;  // then an upload is given up
 
 std::vector<TrustFile::Directory> usable_directories(chunk::Disks& disks) {
   std::vector<TrustFile::Directory> directories;

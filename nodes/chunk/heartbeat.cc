@@ -16,6 +16,7 @@
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/server.h"
+#include "core/rpc/waits.h"
 #include "nodes/chunk/appends/append_worker.h"
 #include "nodes/chunk/client_activity.h"
 #include "nodes/chunk/directory_starts.h"
@@ -31,10 +32,11 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kRegisterLimit = 5s;
+constexpr Duration kRegisterLimit = waits::kCommit;
 constexpr Duration kRepairInterval = 100ms;  // tasks come with the replies
-constexpr Duration kReportLimit = 10s;
-constexpr Duration kLeaderPageLimit = 3s;  // the pages of the next groups wait so long
+constexpr Duration kReportLimit = waits::kOperation;
+constexpr Duration kLeaderPageLimit =
+    waits::kDiskAnswer;  // the pages of the next groups wait so long
 constexpr Duration kCountAgainEvery = 10min;
 constexpr int kBlocksToldMax = 64;
 constexpr size_t kReportPage = 1000;

@@ -1,10 +1,12 @@
 #include "nodes/chunk/heartbeat_trigger.h"
 
+#include "core/rpc/waits.h"
+
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kHeartbeatsApartMin = 10ms;
-constexpr Duration kDeliveryLimit = 1s;
+constexpr Duration kDeliveryLimit = waits::kOpinion;
 
 }  // namespace
 

@@ -5,6 +5,7 @@
 #include "core/base/limits.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/server.h"
+#include "core/rpc/waits.h"
 #include "nodes/capability/places.h"
 #include "nodes/transport/block_reader.h"
 
@@ -13,8 +14,8 @@ namespace {
 
 constexpr uint64_t kPartMemoryBytes = 128 * limits::kMiB;
 static_assert(limits::kShardReadBytesMax * limits::kShardsMax <= kPartMemoryBytes);
-constexpr Duration kPartHedge = 200ms;
-constexpr Duration kPartReadLimit = 30s;
+constexpr Duration kPartHedge = waits::kQuickHedge;
+constexpr Duration kPartReadLimit = waits::kShardWork;
 
 }  // namespace
 

@@ -10,6 +10,7 @@
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/waits.h"
 #include "nodes/chunk/group_leaders.h"
 
 namespace dogfs::nodes {
@@ -17,7 +18,7 @@ namespace {
 
 // A gatherer may die with one pulse, and leave the next unanswered. The heartbeat that follows must
 // still arrive before the chunk server counts as suspect.
-constexpr Duration kPulseLimit = 250ms;
+constexpr Duration kPulseLimit = waits::kGlance;
 constexpr Duration kPulseEarlyMax = 50ms;
 constexpr Duration kAvoidGathererFor = 2s;
 

@@ -12,6 +12,7 @@
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/chunk/heartbeat_trigger.h"
 #include "nodes/chunk/rebuilt_shards.h"
 #include "nodes/chunk/shard_copier.h"
@@ -24,11 +25,11 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kPlacesLimit = 10s;
-constexpr Duration kRepairCommitLimit = 10s;
-constexpr Duration kSourceHedge = 1s;
-constexpr Duration kSourceLimit = 15s;
-constexpr Duration kStatLimit = 2s;
+constexpr Duration kPlacesLimit = waits::kOperation;
+constexpr Duration kRepairCommitLimit = waits::kOperation;
+constexpr Duration kSourceHedge = waits::kHedge;
+constexpr Duration kSourceLimit = waits::kRepairRead;
+constexpr Duration kStatLimit = waits::kAnswer;
 constexpr size_t kRebuildBatchBytes = 1 * limits::kMiB;
 constexpr size_t kBatchesAtOnce = 2;  // one is read while the other is decoded and sent
 constexpr size_t kRepairsMax = 64;

@@ -4,11 +4,12 @@
 
 #include "core/chunk/disks.h"
 #include "core/env/nursery.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kTargetLag = 10s;  // then a target is given up
+constexpr Duration kTargetLag = waits::kOperation;  // then a target is given up
 
 }  // namespace
 

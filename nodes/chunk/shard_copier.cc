@@ -7,6 +7,7 @@
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/chunk/repair_pace.h"
 #include "nodes/transport/server_name.h"
 
@@ -15,8 +16,8 @@ namespace {
 
 constexpr size_t kCopyBatchBytes = 1 * limits::kMiB;
 constexpr size_t kCopyQueueBytes = 2 * limits::kMiB;
-constexpr Duration kCopyReadLimit = 10s;
-constexpr Duration kCopyPatience = 10s;
+constexpr Duration kCopyReadLimit = waits::kOperation;
+constexpr Duration kCopyPatience = waits::kOperation;
 
 class ShardCopy {
  public:

@@ -11,6 +11,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/client/admin/import_steps.h"
 #include "nodes/client/appender.h"
 #include "nodes/client/byte_copy.h"
@@ -34,7 +35,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kStatusLimit = 2s;
+constexpr Duration kStatusLimit = waits::kAnswer;
 constexpr Duration kClosePause = 50ms;  // doubled each time
 constexpr int kOpenAttemptsMax = 8;
 constexpr size_t kAppendedPathsMax = 4096;

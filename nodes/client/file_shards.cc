@@ -6,13 +6,14 @@
 #include "core/env/nursery.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kAskShardLimit = 3s;
-constexpr Duration kVerifyShardLimit = 5min;
+constexpr Duration kAskShardLimit = waits::kDiskAnswer;
+constexpr Duration kVerifyShardLimit = waits::kShardCheck;
 constexpr size_t kKnownShardsMax = 100'000;
 
 using PlaceState = ShardPlace::State;

@@ -7,14 +7,15 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/chunk.pb.h"
 #include "core/proto/metadata.pb.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kStatusLimit = 2s;
-constexpr Duration kServersLimit = 60s;  // the leader looks at the rows of all blocks
-constexpr Duration kChangeLimit = 10s;
-constexpr Duration kElectionLimit = 10s;  // most take one or two
+constexpr Duration kStatusLimit = waits::kAnswer;
+constexpr Duration kServersLimit = waits::kSurvey;  // the leader looks at the rows of all blocks
+constexpr Duration kChangeLimit = waits::kOperation;
+constexpr Duration kElectionLimit = waits::kOperation;  // most take one or two
 constexpr Duration kLookEvery = 200ms;
 
 GroupMember member_of(const proto::MemberStatus& row) {

@@ -5,6 +5,7 @@
 #include "core/env/deadline.h"
 #include "core/namespace/api/stand_ins.h"
 #include "core/rpc/telemetry_calls.h"
+#include "core/rpc/waits.h"
 #include "core/s3/checksums/digest.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/gateway/objects/errors.h"
@@ -13,7 +14,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kProbeLimit = 2s;
+constexpr Duration kProbeLimit = waits::kAnswer;
 constexpr size_t kWatchersMax = 1000;
 constexpr Duration kMapCountsFor = 10s;
 constexpr Duration kForwardEvery = 250ms;

@@ -4,13 +4,14 @@
 #include <utility>
 
 #include "core/env/deadline.h"
+#include "core/rpc/waits.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/health/server_probe.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kRingAnswerLimit = 1s;
+constexpr Duration kRingAnswerLimit = waits::kOpinion;
 
 Task<> probe_master_keys(Env& env, GroupAdmin& admin, GroupView& group) {
   KeyCensus& keys = group.master_keys;

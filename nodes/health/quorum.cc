@@ -5,11 +5,12 @@
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kMemberLimit = 2s;
+constexpr Duration kMemberLimit = waits::kAnswer;
 
 Task<Result<proto::MetadataStatusReply>> ask_member(GroupAdmin& admin, Address address) {
   CO_TRY(answer, co_await admin.ways().read({.to = address,

@@ -2,11 +2,12 @@
 
 #include "core/env/nursery.h"
 #include "core/proto/cluster.pb.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kProbeLimit = 2s;
+constexpr Duration kProbeLimit = waits::kAnswer;
 
 // A refusal is an answer, too: an older build does not know the question, and users may not ask it.
 Task<> probe_server(rpc::Client& connections, placement::Node node, Probed& probed) {

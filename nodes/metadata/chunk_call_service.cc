@@ -11,6 +11,7 @@
 #include "core/proto/cluster_codec.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/chunk_directions.h"
 #include "nodes/metadata/replica_router.h"
 #include "nodes/metadata/security/trust/trust_book.h"
@@ -19,7 +20,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kBriefingHoldsFor = 1s;
-constexpr Duration kSharesLimit = 400ms;  // for a leader that has just lost its majority
+constexpr Duration kSharesLimit =
+    waits::kInsideHeartbeat;  // for a leader that has just lost its majority
 
 // One group's part of a chunk server's call.
 struct GroupShare {

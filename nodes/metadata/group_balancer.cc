@@ -9,6 +9,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/metadata.pb.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/group_replica.h"
 #include "nodes/metadata/other_groups.h"
 #include "nodes/metadata/partition/group_directory.h"
@@ -23,7 +24,7 @@ namespace {
 constexpr Duration kLookAfterGroupsEvery = 1s;
 constexpr Duration kPauseAfterGroupChange = 3s;
 constexpr Duration kUntilNextSplit = 1s;
-constexpr Duration kGroupChangeLimit = 1500ms;
+constexpr Duration kGroupChangeLimit = waits::kInsideRequest;
 constexpr Duration kLookForTurnToMove = 20ms;
 
 std::vector<raft::Member> voters_in_status(const proto::GroupStatus& status) {

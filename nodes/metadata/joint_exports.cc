@@ -3,13 +3,14 @@
 #include "core/base/coding.h"
 #include "core/base/mutation.h"
 #include "core/proto/metadata.pb.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/group_replica.h"
 #include "nodes/metadata/partition/group_directory.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kExportPartLimit = 1500ms;
+constexpr Duration kExportPartLimit = waits::kInsideRequest;
 
 std::unexpected<Error> export_dropped() {
   return fail(Code::kNotFound, "the export took too long and was dropped; begin again");

@@ -6,6 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/group_replica.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/partition/group_sums.h"
@@ -14,9 +15,10 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kGroupStatusLimit = 500ms;
-constexpr Duration kRelayLimit = 400ms;  // a chunk server's next heartbeat waits for it
-constexpr Duration kGroupPageLimit = 3s;
+constexpr Duration kGroupStatusLimit = waits::kSearch;
+constexpr Duration kRelayLimit =
+    waits::kInsideHeartbeat;  // a chunk server's next heartbeat waits for it
+constexpr Duration kGroupPageLimit = waits::kDiskAnswer;
 constexpr size_t kUnreadableBlocksToldMax = 2000;
 constexpr int kDirectoriesNamedMax = 20;
 constexpr size_t kDirectoriesLookedAtMax = 10'000;

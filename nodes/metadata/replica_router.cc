@@ -6,6 +6,7 @@
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/metadata/state/memory_gauge.h"
@@ -14,7 +15,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kNewsEvery = 250ms;
-constexpr Duration kNewsLimit = 1s;
+constexpr Duration kNewsLimit = waits::kOpinion;
 
 }  // namespace
 

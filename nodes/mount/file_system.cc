@@ -4,6 +4,7 @@
 #include "core/env/cancel_scope.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::mount {
@@ -12,7 +13,7 @@ namespace {
 constexpr uint32_t kUsualDirectoryMode = 0755;
 constexpr uint32_t kUsualFileMode = 0644;
 constexpr uint32_t kSymlinkMode = 0777;
-constexpr Duration kReleaseClaimsLimit = 5s;  // claims also end by themselves
+constexpr Duration kReleaseClaimsLimit = waits::kCommit;  // claims also end by themselves
 
 size_t quarter_of(const MountOptions& options) { return options.memory_bytes / 4; }
 

@@ -7,6 +7,7 @@
 #include "core/env/complaint.h"
 #include "core/proto/trust.pb.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/waits.h"
 #include "core/trust/changes.h"
 #include "nodes/transport/metadata_calls.h"
 
@@ -16,7 +17,7 @@ namespace {
 using trust::Role;
 using trust::ServerCredentials;
 
-constexpr Duration kTrustCallLimit = 5s;
+constexpr Duration kTrustCallLimit = waits::kCommit;
 constexpr Duration kTrustRetryAfter = 500ms;
 constexpr Duration kReportEvery = 5s;  // so that a new leader knows who holds the state
 // A capability is taken in its own epoch and in the next.

@@ -11,6 +11,7 @@
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/open_commands.h"
@@ -20,9 +21,10 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kReplicaLimit = 3s;
-constexpr Duration kStragglerLimit = 200ms;  // for the others, once a quorum has answered
-constexpr Duration kCatchUpLimit = 20s;
+constexpr Duration kReplicaLimit = waits::kDiskAnswer;
+constexpr Duration kStragglerLimit =
+    waits::kQuickHedge;  // for the others, once a quorum has answered
+constexpr Duration kCatchUpLimit = waits::kProcedure;
 constexpr Duration kPause = 200ms;  // doubled each time: each try costs log entries
 constexpr Duration kSealPauseMax = 1s;
 constexpr Duration kSealTryLimit = 200ms;

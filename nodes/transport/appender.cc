@@ -8,6 +8,7 @@
 #include "core/placement/reserve.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/server_name.h"
@@ -16,8 +17,9 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kRecordLimit = 5s;
-constexpr Duration kPrimaryPatience = 1s;  // then a primary that does not answer is in doubt
+constexpr Duration kRecordLimit = waits::kCommit;
+constexpr Duration kPrimaryPatience =
+    waits::kOpinion;  // then a primary that does not answer is in doubt
 constexpr Duration kAppendRetryPause = 50ms;
 constexpr Duration kOpenPause = 20ms;  // doubled each time, as the next one is
 constexpr Duration kBlockPause = 50ms;

@@ -9,12 +9,13 @@
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/relay/ways.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kKeyAnswerLimit = 1s;
+constexpr Duration kKeyAnswerLimit = waits::kOpinion;
 constexpr Duration kKeyCommandAnswerLimit = 25s;  // a running key command, plus one more run
 
 using SendKeyQuestion = std::function<Task<Result<rpc::Reply>>(Ways::Request)>;

@@ -8,13 +8,14 @@
 #include "core/env/nursery.h"
 #include "core/placement/cluster_map.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr int64_t kKeyUseStepSeconds = 60;
 constexpr size_t kKeyUseLineMax = 160;
-constexpr Duration kKeyUsesLimit = 1s;
+constexpr Duration kKeyUsesLimit = waits::kOpinion;
 static_assert(limits::kKeyUsesMax * (kKeyUseLineMax + 1) <= limits::kFrameBulkBytesMax);
 
 Task<> exchange_uses_with(rpc::Client& client, Address server, std::string news,

@@ -7,6 +7,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/overload.h"
+#include "core/rpc/waits.h"
 #include "core/trust/trust.h"
 #include "nodes/transport/cluster_vote.h"
 #include "nodes/transport/lost_group.h"
@@ -28,7 +29,7 @@ constexpr int kPauseShare = 4;
 // Longer than an attempt and a pause. A failure that is older says nothing about a group any more.
 constexpr Duration kFailureCountsFor = 4s;
 // A request for a lost group ends after the first round of the servers that ends later than this.
-constexpr Duration kLostGroupLimit = 250ms;
+constexpr Duration kLostGroupLimit = waits::kGlance;
 constexpr Duration kAvoidInlineFor = 60s;
 
 bool blames_other_group(const Error& error, GroupId asked) {

@@ -29,6 +29,7 @@
 #include "core/env/env.h"
 #include "core/env/network.h"
 #include "core/rpc/method.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/overload/retry_budget.h"
 #include "nodes/transport/relay/ways.h"
 #include "nodes/transport/routes.h"
@@ -40,8 +41,8 @@ class Client;
 namespace dogfs::nodes {
 
 struct MetadataCallOptions {
-  std::vector<Address> servers;  // any of the metadata servers; at least one
-  Duration attempt_limit = 2s;   // one request to one server
+  std::vector<Address> servers;             // any of the metadata servers; at least one
+  Duration attempt_limit = waits::kAnswer;  // one request to one server
   // A request ends after so long if all servers have refused the connection, each time.
   Duration refused_limit = Duration::max();
   // Queries are answered by any server, leader or not: what it says may be old.

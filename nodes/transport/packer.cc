@@ -3,13 +3,14 @@
 #include "core/base/limits.h"
 #include "core/env/env.h"
 #include "core/namespace/api/pack_path.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/appender.h"
 #include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kStoreLimit = 2s;
+constexpr Duration kStoreLimit = waits::kAnswer;
 constexpr Duration kPause = 10s;
 constexpr size_t kDirectoriesMax = 1024;
 

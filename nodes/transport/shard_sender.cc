@@ -12,6 +12,7 @@
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/overload.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/server_health.h"
 
@@ -23,10 +24,10 @@ constexpr size_t kPieceBytes = 256 * limits::kKiB;
 constexpr size_t kWindowBytes = 2 * limits::kMiB;
 // Who pushes waits until less than half of this is queued (block_writer.cc), then pushes a batch.
 constexpr size_t kQueueBytesMax = 8 * limits::kMiB;
-constexpr Duration kCallLimit = 30s;
-constexpr Duration kAbortLimit = 1s;
+constexpr Duration kCallLimit = waits::kShardWork;
+constexpr Duration kAbortLimit = waits::kOpinion;
 constexpr Duration kRetryPause = 100ms;
-constexpr Duration kRenewalLimit = 30s;
+constexpr Duration kRenewalLimit = waits::kShardWork;
 constexpr int kRenewalsMax = 5;
 // For a server that failed, or held up others, in a block shortly before: the next ones do not wait
 // for it as long again.

@@ -8,6 +8,7 @@
 #include "core/env/nursery.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "core/trust/trust.h"
 #include "nodes/capability/receipt.h"
 #include "nodes/transport/append_replica.h"
@@ -17,12 +18,12 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kActivationLimit = 4s;
-constexpr Duration kRequestsLimit = 4s;
-constexpr Duration kNextHolderAfter = 200ms;
-constexpr Duration kStoreLimit = 2s;
+constexpr Duration kActivationLimit = waits::kActivation;
+constexpr Duration kRequestsLimit = waits::kActivation;
+constexpr Duration kNextHolderAfter = waits::kQuickHedge;
+constexpr Duration kStoreLimit = waits::kAnswer;
 constexpr Duration kStorePause = 50ms;
-constexpr Duration kReplicaLag = 3s;                // without progress a replica is in doubt
+constexpr Duration kReplicaLag = waits::kShardLag;  // without progress a replica is in doubt
 constexpr size_t kEntryBytes = 256 * limits::kKiB;  // more records make another entry
 constexpr size_t kEntryRecordsMax = 4096;
 constexpr size_t kStoreBytes = 2 * limits::kMiB;  // of entries in one call

@@ -9,14 +9,15 @@
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
+#include "core/rpc/waits.h"
 #include "nodes/capability/receipt.h"
 #include "nodes/chunk/appends/append_worker.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kFetchLimit = 5s;
-constexpr Duration kClosingLimit = 20s;
+constexpr Duration kFetchLimit = waits::kCommit;
+constexpr Duration kClosingLimit = waits::kProcedure;
 constexpr Duration kAnswerTakes = 100ms;
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "core/env/env.h"
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/chunk/rewriting/block_copier.h"
 #include "nodes/transport/lost_group.h"
 #include "nodes/transport/metadata_calls.h"
@@ -15,8 +16,8 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kSealLimit = 20s;
-constexpr Duration kReadLimit = 5s;
+constexpr Duration kSealLimit = waits::kProcedure;
+constexpr Duration kReadLimit = waits::kCommit;
 
 }  // namespace
 

@@ -9,13 +9,14 @@
 #include "core/placement/outliers.h"
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kLongHeartbeat = placement::Outliers::kMargin / 2;
 constexpr size_t kPingedPeers = 4;
-constexpr Duration kPingLimit = 2s;
+constexpr Duration kPingLimit = waits::kAnswer;
 constexpr Duration kPingsApart = 750ms;
 constexpr Duration kPingHoldsFor = 3s;
 

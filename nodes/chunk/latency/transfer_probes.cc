@@ -13,6 +13,7 @@
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -22,7 +23,7 @@ namespace {
 constexpr int kTrainPairs = 16;
 constexpr size_t kTrainLoadBytes = 24 * limits::kKiB;
 constexpr Duration kTrainLasts = 500ms;
-constexpr Duration kTrainPingLimit = 2s;
+constexpr Duration kTrainPingLimit = waits::kAnswer;
 constexpr int kControlPingsMax = 4;
 constexpr int kRoundTripsOfShard = 3;  // begin, write and finish
 constexpr Duration kQuickTrain = placement::Outliers::kMargin / 2;

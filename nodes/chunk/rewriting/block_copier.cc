@@ -5,6 +5,7 @@
 
 #include "core/env/env.h"
 #include "core/env/nursery.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/block_reader.h"
 #include "nodes/transport/block_writer.h"
 #include "nodes/transport/open_commands.h"
@@ -13,10 +14,11 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kCopierCallLimit = 5s;
-constexpr Duration kCopierShardLag = 3s;  // then a server is given up, unless it is needed
-constexpr Duration kCopierReadHedge = 1s;
-constexpr Duration kCopierReadLimit = 10s;
+constexpr Duration kCopierCallLimit = waits::kCommit;
+constexpr Duration kCopierShardLag =
+    waits::kShardLag;  // then a server is given up, unless it is needed
+constexpr Duration kCopierReadHedge = waits::kHedge;
+constexpr Duration kCopierReadLimit = waits::kOperation;
 constexpr size_t kCopierBatchBytes = 1 * limits::kMiB;
 
 Task<Result<Buffer>> read_joined(std::shared_ptr<BlockReader> reader, uint64_t offset,

@@ -8,13 +8,14 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/lost_group.h"
 #include "nodes/transport/open_commands.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kMoverCallLimit = 10s;
+constexpr Duration kMoverCallLimit = waits::kOperation;
 constexpr uint64_t kMoverReadBytes = 1 * limits::kMiB;
 
 uint64_t end_of_range(const metadata::MovedRange& range) { return range.offset + range.length; }

@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "core/namespace/api/slots.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kGroupStepLimit = 60s;
+constexpr Duration kGroupStepLimit = waits::kSurvey;
 constexpr Duration kAskGroupsEvery = 50ms;
 constexpr size_t kSettledVotersMax = 5;  // the root group's leader shrinks larger groups
 

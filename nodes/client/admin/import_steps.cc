@@ -3,10 +3,12 @@
 #include <utility>
 #include <variant>
 
+#include "core/rpc/waits.h"
+
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kImportStepPatience = 60s;
+constexpr Duration kImportStepPatience = waits::kSurvey;
 constexpr Duration kImportStepPause = 100ms;
 
 // Repeats a step that surely was not applied. With `until_served` also a FinishImport whose group

@@ -15,6 +15,7 @@
 #include "core/env/task.h"
 #include "core/namespace/api/queries.h"
 #include "core/placement/policy.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 
@@ -23,19 +24,23 @@ struct ClientOptions {
   ClusterId cluster;              // 0: the cluster of the first server that answers
   // Who asks; then permissions are checked, and refused calls get kDenied. Absent: nothing is.
   std::optional<metadata::Asker> asker;
-  Duration operation_limit = 10s;  // for one metadata operation, all attempts together
-  Duration refused_limit = 10s;    // the same, while all metadata servers refuse the connection
+  Duration operation_limit =
+      waits::kOperation;  // for one metadata operation, all attempts together
+  Duration refused_limit =
+      waits::kOperation;  // the same, while all metadata servers refuse the connection
   // A put: bytes of blocks not yet committed, kept so that a block can be written again elsewhere.
   size_t write_memory = 72 * limits::kMiB;
-  Duration shard_lag = 3s;  // a server this far behind the others is given up for the block
+  Duration shard_lag =
+      waits::kShardLag;  // a server this far behind the others is given up for the block
   // A get: bytes asked for ahead of the sink; two pieces of 2 MiB, or of a stripe, in any case.
   // With 4 MiB or more, a get that runs at 100 MiB/s has two pieces of up to 4 MiB.
   size_t read_ahead = 4 * limits::kMiB;
   // A shard that has not come after this, or as soon as reads usually do, is asked for elsewhere.
-  Duration read_hedge = 1s;
-  Duration read_limit = 6s;     // for any part of a block; once more when it was moved meanwhile
-  Duration append_limit = 30s;  // for one record, all attempts together
-  bool pack = true;             // PutOptions::pack counts
+  Duration read_hedge = waits::kHedge;
+  Duration read_limit =
+      waits::kShardRead;  // for any part of a block; once more when it was moved meanwhile
+  Duration append_limit = waits::kShardWork;  // for one record, all attempts together
+  bool pack = true;                           // PutOptions::pack counts
   // Any metadata server answers what is asked, as far as it has come: reads go on without a leader,
   // and may not see the last changes. Changes need a leader as ever.
   bool stale = false;

@@ -3,12 +3,13 @@
 #include "core/base/mutation.h"
 #include "core/env/deadline.h"
 #include "core/env/env.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kShortRead = 200ms;
-constexpr Duration kPinLimit = 2s;
+constexpr Duration kPinLimit = waits::kAnswer;
 
 Task<> until_closed(std::shared_ptr<Event> closed) { co_await closed->wait(); }
 

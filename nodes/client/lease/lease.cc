@@ -4,11 +4,12 @@
 #include <utility>
 
 #include "core/env/deadline.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kAbandonLimit = 2s;
+constexpr Duration kAbandonLimit = waits::kAnswer;
 
 Task<> abandon_unawaited(Session session, metadata::AbandonUpload request) {
   co_await session.execute(request);

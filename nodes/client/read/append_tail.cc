@@ -6,13 +6,14 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/proto/append.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/append_replica.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kLengthLimit = 1s;
+constexpr Duration kLengthLimit = waits::kOpinion;
 constexpr Duration kLengthPause = 100ms;
 constexpr int kQuestionsMax = 3;
 

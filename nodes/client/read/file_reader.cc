@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/encryption/data_keys.h"
 #include "core/env/nursery.h"
+#include "core/rpc/waits.h"
 #include "nodes/client/lease/file_pin.h"
 #include "nodes/transport/open_commands.h"
 
@@ -23,7 +24,7 @@ constexpr size_t kPartsAheadMax = 64;
 constexpr int kRelocationsMax = 2;
 constexpr int kNewCapabilitiesMax = 8;
 constexpr Duration kVerdictsTake = 500ms;
-constexpr Duration kDisownLimit = 5s;
+constexpr Duration kDisownLimit = waits::kCommit;
 
 // A read is fast while its last 8 MiB reached the sink at 100 MiB/s.
 class ReadSpeed {

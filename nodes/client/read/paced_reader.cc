@@ -6,6 +6,7 @@
 
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 // Amazon's tools fetch large objects in ranges of this size.
 constexpr uint64_t kUnpinnedBytesMax = 8 * limits::kMiB;
 // Over hours some server will restart. A receiver that has a part of the file would rather wait.
-constexpr Duration kOutageEndured = 20s;
+constexpr Duration kOutageEndured = waits::kProcedure;
 constexpr Duration kOutagePause = 1s;
 
 }  // namespace

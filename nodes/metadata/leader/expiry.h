@@ -8,16 +8,17 @@
 #include <map>
 #include <optional>
 
+#include "core/rpc/waits.h"
 #include "nodes/metadata/leader/due_queue.h"
 #include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
 struct ExpiryOptions {
-  Duration session_silence = std::chrono::minutes(10);
-  Duration lease_silence = std::chrono::minutes(1);
+  Duration session_silence = waits::kSessionSilence;
+  Duration lease_silence = waits::kLeaseSilence;
   // Of a mount. A removed file lingers as long, for mounts that have yet to claim it.
-  Duration claim_silence = std::chrono::seconds(30);
+  Duration claim_silence = waits::kClaimSilence;
 };
 
 class ExpiryTerm {

@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include "core/namespace/store/recoded_generation.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kOtherReportsWithin = std::chrono::seconds(3);
-constexpr Duration kLateServersWithin = std::chrono::seconds(15);
+constexpr Duration kOtherReportsWithin = waits::kDiskAnswer;
+constexpr Duration kLateServersWithin = waits::kDeadAfter;
 
 // Picks one copy of each shard. A move leaves the old copy behind, so the later placement wins.
 std::vector<metadata::FoundShard> one_of_each(const metadata::Tables& tables,

@@ -8,13 +8,14 @@
 #include <map>
 #include <optional>
 
+#include "core/rpc/waits.h"
 #include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
 
 struct LivenessOptions {
-  Duration suspect_after = 1500ms;  // of silence; then a server gets no new shards
-  Duration dead_after = 15s;        // then its shards count as missing
+  Duration suspect_after = waits::kSuspectAfter;  // of silence; then a server gets no new shards
+  Duration dead_after = waits::kDeadAfter;        // then its shards count as missing
 };
 
 class LivenessTerm {

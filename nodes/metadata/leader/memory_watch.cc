@@ -5,13 +5,14 @@
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kAskForMemoryEvery = 5s;
 constexpr Duration kAskForScarceMemoryEvery = 500ms;
-constexpr Duration kMemoryAnswerLimit = 2s;
+constexpr Duration kMemoryAnswerLimit = waits::kAnswer;
 
 }  // namespace
 

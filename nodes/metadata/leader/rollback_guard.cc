@@ -6,6 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/tables.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -14,8 +15,9 @@ constexpr Duration kLookForLeaderEvery = 1s;
 constexpr int kLooksToFollow = 5;
 // A large server takes long to send its report. The log position that it remembers is evidence
 // enough, unless the copy was made in the last second before the crash.
-constexpr Duration kReportAwaited = 2s;
-constexpr Duration kSilentAwaited = 1s;  // after the first heartbeat of any chunk server
+constexpr Duration kReportAwaited = waits::kAnswer;
+constexpr Duration kSilentAwaited =
+    waits::kOpinion;  // after the first heartbeat of any chunk server
 
 constexpr std::string_view kWaysOut =
     "Stop all metadata servers, then start them from their current disks; or give up the newer "

@@ -4,11 +4,12 @@
 
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 constexpr Duration kLookAtAdmissionEvery = 1s;
-constexpr Duration kAskLimit = 5s;
+constexpr Duration kAskLimit = waits::kCommit;
 constexpr int kLooksApart = 3;  // an election takes less
 
 std::string reason_of(const Error& error) {

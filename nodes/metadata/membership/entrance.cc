@@ -6,6 +6,7 @@
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/server.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/metadata/security/trust/own_trust.h"
 #include "nodes/transport/cluster_vote.h"
@@ -15,7 +16,7 @@ namespace {
 
 constexpr Duration kListenFor = 4s;  // for calls of an existing cluster, before a bootstrap
 constexpr Duration kAskOthersEvery = 500ms;
-constexpr Duration kAskOthersLimit = 2s;
+constexpr Duration kAskOthersLimit = waits::kAnswer;
 constexpr Duration kSayEvery = std::chrono::minutes(1);
 constexpr Duration kUntilAnswered = 200ms;  // lets the last answer leave
 

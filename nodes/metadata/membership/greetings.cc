@@ -4,12 +4,13 @@
 
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kGreetEvery = 1s;
-constexpr Duration kGreetLimit = 1s;
+constexpr Duration kGreetLimit = waits::kOpinion;
 constexpr Duration kPatience = 1s;  // the longest wait for silent members before taking part
 constexpr Duration kGreetAgain = 50ms;
 

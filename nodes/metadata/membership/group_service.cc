@@ -9,6 +9,7 @@
 #include "core/namespace/rules/cluster/cluster.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/metadata/security/audit.h"
 #include "nodes/metadata/security/keys/key_guards.h"
@@ -18,8 +19,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kLookEvery = 2s;
-constexpr Duration kTransferLimit = 3s;
-constexpr Duration kAnswerLimit = 2s;
+constexpr Duration kTransferLimit = waits::kDiskAnswer;
+constexpr Duration kAnswerLimit = waits::kAnswer;
 
 rpc::Reply answer(LogIndex index, const google::protobuf::MessageLite& body) {
   return leader_reply(index, body.SerializeAsString());

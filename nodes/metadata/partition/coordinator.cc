@@ -12,6 +12,7 @@
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/partition/rounds.h"
 
@@ -24,8 +25,8 @@ using metadata::TransactionId;
 using metadata::Want;
 
 // Below the time after which a client sends its request again.
-constexpr Duration kConflictsPatience = 1500ms;
-constexpr Duration kParticipantLimit = 1200ms;
+constexpr Duration kConflictsPatience = waits::kInsideRequest;
+constexpr Duration kParticipantLimit = waits::kParticipant;
 constexpr Duration kLookAtDecisionsEvery = 200ms;
 
 // Each round costs a commit. After this many, a read locks whole groups, and their writers wait.

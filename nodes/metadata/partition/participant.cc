@@ -4,6 +4,7 @@
 #include "core/env/nursery.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/metadata.pb.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/leader/exports.h"
 #include "nodes/metadata/partition/group_directory.h"
 
@@ -11,8 +12,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kLookAtLocksEvery = 150ms;
-constexpr Duration kAskCoordinatorLimit = 1s;
-constexpr Duration kStepPatience = 3s;
+constexpr Duration kAskCoordinatorLimit = waits::kOpinion;
+constexpr Duration kStepPatience = waits::kDiskAnswer;
 
 bool is_locked_whole(const metadata::Tables& tables, const metadata::TransactionId& transaction) {
   const auto lock = tables.locks().find(transaction);

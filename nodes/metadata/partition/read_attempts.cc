@@ -5,6 +5,7 @@
 
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/metadata.pb.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/partition/group_directory.h"
 #include "nodes/metadata/partition/read_server.h"
 
@@ -12,7 +13,7 @@ namespace dogfs::nodes {
 namespace {
 
 // Below the time after which a client sends its request again.
-constexpr Duration kReadPatience = 1500ms;
+constexpr Duration kReadPatience = waits::kInsideRequest;
 // The first attempt often fails only because its indexes are old.
 constexpr int kFreeAttempts = 2;
 // Appends and the leader's own commands name no path. If they keep changing the rows for so many

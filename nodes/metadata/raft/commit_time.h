@@ -8,6 +8,7 @@
 #include "core/base/ids.h"
 #include "core/base/mutation.h"
 #include "core/base/time.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 
@@ -17,7 +18,7 @@ using ServerTimes = std::map<NodeId, Duration>;
 // Differences below this are noise, and not worth a handover.
 inline constexpr Duration kSlowLeaderMargin = 25ms;
 // A probe waits so long. It is also the commit time of a leader that reaches no majority.
-inline constexpr Duration kRaftProbeLimit = 2s;
+inline constexpr Duration kRaftProbeLimit = waits::kAnswer;
 
 // Until a majority of `voters` has an entry of `leader` on disk and has said so. The leader's own
 // disk counts like any other, as in core/raft.

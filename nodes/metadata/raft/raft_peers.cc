@@ -3,10 +3,11 @@
 #include "core/proto/raft.pb.h"
 #include "core/proto/raft_codec.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
-constexpr Duration kPieceLimit = std::chrono::seconds(10);
+constexpr Duration kPieceLimit = waits::kOperation;
 constexpr size_t kQueuesKept = 16;  // empty, for their memory
 }  // namespace
 

@@ -6,6 +6,7 @@
 #include "core/base/buffer.h"
 #include "core/namespace/rules/rewriting/recall.h"
 #include "core/namespace/store/tables.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/partition/joint_reader.h"
 #include "nodes/metadata/state/metadata_group.h"
 #include "nodes/transport/block_reader.h"
@@ -15,9 +16,9 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kRecallHedge = 200ms;
+constexpr Duration kRecallHedge = waits::kQuickHedge;
 // Below the time after which a client sends its request again.
-constexpr Duration kRecallLimit = 1500ms;
+constexpr Duration kRecallLimit = waits::kInsideRequest;
 
 }  // namespace
 

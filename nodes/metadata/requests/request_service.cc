@@ -10,6 +10,7 @@
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/overload.h"
 #include "core/rpc/request_queue.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/leader/expiry.h"
 #include "nodes/metadata/leader/rollback_guard.h"
 #include "nodes/metadata/partition/coordinator.h"
@@ -28,7 +29,7 @@ namespace {
 // The limit on authorising a command again because its preconditions failed.
 constexpr int kAuthorisationsMax = 16;
 // Below the time after which a client sends its request again.
-constexpr Duration kLockedPatience = 1500ms;
+constexpr Duration kLockedPatience = waits::kInsideRequest;
 constexpr Duration kLockedRetryEvery = 100ms;
 
 // An added label or precondition may exceed a limit, and an entry that cannot be decoded stops

@@ -10,13 +10,14 @@
 #include "core/namespace/snapshots/changes.h"
 #include "core/namespace/store/tables.h"
 #include "core/proto/namespace_codec.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/partition/group_directory.h"
 
 namespace dogfs::nodes {
 namespace {
 
 // By then the client has given up.
-constexpr Duration kSnapshotReadLimit = std::chrono::seconds(10);
+constexpr Duration kSnapshotReadLimit = waits::kOperation;
 constexpr Duration kRestOfSnapshotRead = std::chrono::microseconds(100);
 // A group may lack the old rows of the directories above its own, and would refer back.
 constexpr uint32_t kSnapshotReferralsMax = 2;

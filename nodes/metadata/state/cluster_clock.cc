@@ -8,6 +8,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/placement/failure_domains.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/metadata/raft/small_file.h"
 #include "nodes/transport/clock/clock_calls.h"
@@ -22,7 +23,7 @@ constexpr Duration kClockVoteEvery = 60s;
 constexpr Duration kUnclearClockVoteEvery = 5s;
 constexpr size_t kClockWitnessesMax = 6;
 constexpr Duration kClockWitnessPatience = 100ms;
-constexpr Duration kClockAnswerLimit = 1s;
+constexpr Duration kClockAnswerLimit = waits::kOpinion;
 constexpr Duration kClockStep = 1s;
 constexpr Duration kClockWarningFrom = 60s;
 static_assert(kClockStep + kClockAnswerLimit / 2 < kClockTolerance, "right clocks agree");

@@ -10,6 +10,7 @@
 #include "core/rpc/client.h"
 #include "core/rpc/pending_call.h"
 #include "core/rpc/relay.h"
+#include "core/rpc/waits.h"
 #include "nodes/transport/relay/race.h"
 
 namespace dogfs::nodes {
@@ -23,11 +24,11 @@ constexpr Duration kPatienceMax = 500ms;
 constexpr int kLatencySmoothing = 8;
 
 // Most failed connections are to servers that are down, so these searches are short and rare.
-constexpr Duration kFailureSearchLimit = 500ms;
+constexpr Duration kFailureSearchLimit = waits::kSearch;
 constexpr Duration kFailureSearchEvery = 1s;
 
 constexpr Duration kDirectPingEvery = 500ms;
-constexpr Duration kDirectPingLimit = 2s;
+constexpr Duration kDirectPingLimit = waits::kAnswer;
 constexpr int kQuickPingsToReturn = 2;
 
 constexpr Duration kRaceEvery = 3s;

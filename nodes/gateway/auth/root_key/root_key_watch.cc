@@ -2,12 +2,13 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutation.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kAnnounceEvery = 1s;
-constexpr Duration kAnnounceLimit = 2s;
+constexpr Duration kAnnounceLimit = waits::kAnswer;
 constexpr Duration kAnnounceRefusedLimit = 200ms;
 constexpr Duration kDoubtEvery = 10min;
 static_assert(kAnnounceEvery + kAnnounceLimit < limits::kGatewaySilenceMax);

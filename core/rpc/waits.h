@@ -1,0 +1,74 @@
+#pragma once
+// The fixed durations that wait for a peer, each with its reason. They bound silence, not the
+// duration of a transfer, and a call stretches them on a long link (README.md, "Time limits").
+// tools/manual/network.md lists them.
+
+#include "core/base/time.h"
+
+namespace dogfs::waits {
+
+// A first look-up of a name. The resolver's defaults allow three name servers two tries of 5 s.
+inline constexpr Duration kNameLookUp = 45s;
+// TCP's handshake, with one lost packet. It doubles after each attempt that took longer.
+inline constexpr Duration kConnect = 2s;
+// Between pings, which measure the round trip and show that the peer is there.
+inline constexpr Duration kPingEvery = 2s;
+// Without a byte, a connection or its handshake counts as dead: several pings went unanswered.
+inline constexpr Duration kConnectionSilence = 8s;
+// For a refused peer to read why. If that takes longer, only the reason is lost.
+inline constexpr Duration kGoodbye = 300ms;
+
+// A server that is probably down, or a sign of life that has another route.
+inline constexpr Duration kGlance = 250ms;
+// A call that a chunk server's next heartbeat waits for.
+inline constexpr Duration kInsideHeartbeat = 400ms;
+// One of several servers that may know a leader or a group.
+inline constexpr Duration kSearch = 500ms;
+// An answer that the caller can do without, or soon asks for again.
+inline constexpr Duration kOpinion = 1s;
+// A step of a transaction in another group. The coordinator must still answer its own caller.
+inline constexpr Duration kParticipant = 1200ms;
+// All that a server asks of other servers for one request.
+inline constexpr Duration kInsideRequest = 1500ms;
+// One attempt at one server. A healthy server needs milliseconds.
+inline constexpr Duration kAnswer = 2s;
+// An answer that needs a disk, a page of rows or a change of leader.
+inline constexpr Duration kDiskAnswer = 3s;
+// The calls with which a chunk server takes over an append block while a record waits.
+inline constexpr Duration kActivation = 4s;
+// An answer that waits for further servers and their disks.
+inline constexpr Duration kCommit = 5s;
+// All attempts of an operation, with time for several elections.
+inline constexpr Duration kOperation = 10s;
+// Several operations in a row, such as sealing an append block.
+inline constexpr Duration kProcedure = 20s;
+// Work that visits all rows of a group.
+inline constexpr Duration kSurvey = 60s;
+
+// Before a server that works for a waiting client turns to other servers.
+inline constexpr Duration kQuickHedge = 200ms;
+// The most before a silent read is also sent elsewhere. Measured reads shorten it.
+inline constexpr Duration kHedge = 1s;
+// Before a writer goes on without a silent server that it can spare.
+inline constexpr Duration kShardLag = 3s;
+// Before a client's read fails, with time to ask every other shard.
+inline constexpr Duration kShardRead = 6s;
+// The same for repair, whose reads yield to those of clients.
+inline constexpr Duration kRepairRead = 15s;
+// A server or writer that cannot be spared, and may wait for a busy disk.
+inline constexpr Duration kShardWork = 30s;
+// A server reads a whole shard to verify it, and sends nothing meanwhile.
+inline constexpr Duration kShardCheck = 5min;
+
+// Three missed heartbeats: a chunk server gets no new shards.
+inline constexpr Duration kSuspectAfter = 1500ms;
+// A silent chunk server's shards count as missing. A restart takes less.
+inline constexpr Duration kDeadAfter = 15s;
+// A silent mount loses its locks, after six missed renewals.
+inline constexpr Duration kClaimSilence = 30s;
+// A silent writer loses its unfinished file, after six missed renewals.
+inline constexpr Duration kLeaseSilence = 1min;
+// A silent client loses its session, and opens another when it returns.
+inline constexpr Duration kSessionSilence = 10min;
+
+}  // namespace dogfs::waits
