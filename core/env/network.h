@@ -154,6 +154,11 @@ class Listener {
 class Network {
  public:
   virtual ~Network() = default;
+  // Whether connect() would begin without waiting for a name server.
+  virtual bool knows(const std::string& /*host*/) const { return true; }
+  // Waits for the name server until knows(host). The look-up goes on if its caller gives up.
+  // Errors: kUnavailable, with the name and the cause.
+  virtual Task<Result<void>> resolve(std::string /*host*/) { co_return Result<void>(); }
   // Errors: kUnavailable (refused, unreachable, name not found). Waits as long as the network does:
   // give it a limit with within().
   virtual Task<Result<Stream>> connect(Address address) = 0;

@@ -19,11 +19,10 @@ constexpr size_t kBodiesPerFrame = 2;
 constexpr size_t kFilePieceBytes = 512 * limits::kKiB;
 constexpr size_t kWaitingPieceBytes = 4 * limits::kKiB;
 
-uint32_t ms_left(Instant deadline, Instant now) {
-  if (deadline == kNever) return 0;
+uint32_t limit_in_ms(Duration limit) {
   // At least 1: what is written must not look as if it had no deadline.
   return static_cast<uint32_t>(
-      std::clamp<int64_t>(to_ms(deadline - now), 1, to_ms(limits::kCallDeadlineMax)));
+      std::clamp<int64_t>(to_ms(limit), 1, to_ms(limits::kCallDeadlineMax)));
 }
 
 }  // namespace
@@ -35,9 +34,9 @@ void Batch::add_body(const Buffer& body) {
   thread_work.copied_bytes += body.size();
 }
 
-void Batch::add(const Outgoing& frame, Instant now) {
+void Batch::add(const Outgoing& frame) {
   FrameHeader header = frame.header;
-  if (header.type != FrameType::kResponse) header.deadline_ms = ms_left(frame.deadline, now);
+  if (frame.limit) header.deadline_ms = limit_in_ms(*frame.limit);
   header.body_crc = body_crc(frame.message.view(), frame.bulk.view(), frame.bulk_crc);
   if (!frame.stored.empty()) {
     CHECK(frame.message.empty() && frame.bulk.empty(), "stored bytes are the whole of a body");

@@ -18,8 +18,7 @@ namespace dogfs::rpc {
 
 class Batch {
  public:
-  // `now`: a request says how much of its time is left.
-  void add(const Outgoing& frame, Instant now);
+  void add(const Outgoing& frame);
   bool full() const;
   void count_in(Stats& stats) const;
 

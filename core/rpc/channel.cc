@@ -11,12 +11,13 @@
 namespace dogfs::rpc {
 
 Channel::Channel(Env& env, Address address, Identity& identity, const Options& options,
-                 Stats& stats)
+                 Stats& stats, OwnLink& own_link)
     : env_(env),
       address_(std::move(address)),
       identity_(identity),
       options_(options),
       stats_(stats),
+      own_link_(own_link),
       outbox_(env),
       demand_(env) {}
 
@@ -45,7 +46,7 @@ Result<std::unique_ptr<PendingCall>> Channel::start(Method method, Buffer messag
                    .message = std::move(message),
                    .bulk = std::move(bulk),
                    .bulk_crc = bulk_crc,
-                   .deadline = env_.now() + limit};
+                   .limit = limit};
   return std::make_unique<PendingCall>(*this, std::move(request), std::move(ended));
 }
 
@@ -65,6 +66,10 @@ bool Channel::send(Method method, Buffer message, Buffer bulk) {
   return true;
 }
 
+void Channel::prepare() {
+  if (env_.now() >= retry_at_) demand_.set();
+}
+
 Task<> Channel::run() {
   struct Leave {
     Channel& channel;
@@ -72,7 +77,7 @@ Task<> Channel::run() {
   } leave{*this};
   while (!retired_) {
     co_await demand_.wait();
-    auto connection = co_await within(env_, options_.connect_limit, open());
+    auto connection = co_await open();
     if (!connection) {
       failed(connection.error());
       continue;
@@ -88,6 +93,7 @@ Task<> Channel::run() {
 }
 
 bool Channel::is_outdated() {
+  if (connection_ && find_mismatch(identity_, peer_->identity)) return true;
   trust::Trust* const trust = env_.trust();
   if (!connection_ || trust == nullptr || generation_ == trust->generation()) return false;
   generation_ = trust->generation();
@@ -97,6 +103,8 @@ bool Channel::is_outdated() {
 
 void Channel::retire(Channel& successor) {
   successor.peer_ = peer_;
+  successor.link_ = estimate();
+  successor.round_trips_ = round_trips_;
   retired_ = true;
   leave_if_idle();
 }
@@ -130,21 +138,67 @@ Result<void> Channel::check_server(const Connection& connection, Peer& peer) {
   return {};
 }
 
-Task<Result<std::unique_ptr<Connection>>> Channel::open() {
-  trust::Trust* const trust = env_.trust();
-  CO_TRY(stream, co_await env_.network().connect(address_));
-  generation_ = trust != nullptr ? trust->generation() : 0;
-  shown_ = trust != nullptr && trust->speaks_tls() ? trust->identity() : nullptr;
-  if (shown_) {
-    CO_TRY(secured, co_await env_.network().start_tls(std::move(stream), shown_));
-    stream = std::move(secured);
-  }
-  auto connection = std::make_unique<Connection>(env_, std::move(stream), options_, stats_);
-  auto peer = co_await connection->greet(identity_);
+// A full link drops packets, and TCP waits longer before each repetition.
+Duration Channel::step_limit() const {
+  const bool link_is_full = own_link_.congested > env_.now() - options_.connect_limit;
+  return std::max(
+      options_.connect_limit,
+      link_is_full ? options_.silent_limit
+                   : std::min(waits::kRoundTrips * round_trips_.recent(), options_.silent_limit));
+}
+
+Task<Result<void>> Channel::look_up() {
+  // Mutant M6608: a look-up has no more time than a handshake.
+  const Duration limit = MUTANT("M6608") ? options_.connect_limit : waits::kNameLookUp;
+  resolving_ = true;
+  auto found = co_await within(env_, limit, env_.network().resolve(address_.host));
+  if (found || !unresolved_) stepped_ = env_.now();
+  resolving_ = false;
+  unresolved_ = !found;
+  if (found || !found.error().is(Code::kDeadline)) co_return found;
+  co_return fail(
+      Code::kDeadline,
+      "the name server did not answer the look-up of {} within {} s; check /etc/resolv.conf",
+      address_.host, limit / 1s);
+}
+
+Task<Result<Stream>> Channel::connect() {
+  if (!env_.network().knows(address_.host)) CO_TRY_VOID(co_await look_up());
+  const Instant begun = env_.now();
+  CO_TRY(stream, co_await within(env_, step_limit(), env_.network().connect(address_)));
+  // The kernel of a hung server accepts every attempt, so only the first counts as progress.
+  if (backoff_.pauses() == 0) stepped_ = env_.now();
+  round_trips_.add(env_.now() - begun, env_.now());
+  link_.local = stream.is_local();
+  own_link_.probed.notify();
+  co_return std::move(stream);
+}
+
+Task<Result<Peer>> Channel::greet(Connection& connection) {
+  const Instant begun = env_.now();
+  auto peer = co_await connection.greet(identity_);
   if (!peer) {
     ++stats_.endings[static_cast<size_t>(peer.error().reason)];
     co_return fail(Code::kUnavailable, "{}", peer.error().to_string());
   }
+  round_trips_.add(env_.now() - begun, env_.now());
+  co_return *std::move(peer);
+}
+
+Task<Result<std::unique_ptr<Connection>>> Channel::open() {
+  trust::Trust* const trust = env_.trust();
+  CO_TRY(stream, co_await connect());
+  generation_ = trust != nullptr ? trust->generation() : 0;
+  shown_ = trust != nullptr && trust->speaks_tls() ? trust->identity() : nullptr;
+  if (shown_) {
+    CO_TRY(secured, co_await within(env_, step_limit(),
+                                    env_.network().start_tls(std::move(stream), shown_)));
+    stream = std::move(secured);
+    if (backoff_.pauses() == 0) stepped_ = env_.now();
+  }
+  auto connection = std::make_unique<Connection>(env_, std::move(stream), options_, stats_);
+  auto peer = co_await within(env_, step_limit(), greet(*connection));
+  CO_TRY_VOID(peer);
   if (shown_) CO_TRY_VOID(check_server(*connection, *peer));
   if (trust != nullptr) {
     trust->heard_of(connection->greeting().security, peer->principal.pinned);
@@ -154,13 +208,17 @@ Task<Result<std::unique_ptr<Connection>>> Channel::open() {
     }
   }
   for (const Method method : one_ways_) CO_TRY_VOID(check_role(method, *peer));
-  if (!identity_.cluster) identity_.cluster = peer->identity.cluster;
+  // The cluster may have been settled during the handshake.
+  if (const auto other = find_mismatch(identity_, peer->identity))
+    co_return fail(Code::kUnavailable, "{}", other->to_string());
+  if (!identity_.cluster && !identity_.undecided) identity_.cluster = peer->identity.cluster;
   peer_ = std::move(*peer);
   co_return connection;
 }
 
 void Channel::opened(std::unique_ptr<Connection> connection) {
   connection_ = std::move(connection);
+  stepped_ = link_.connected = env_.now();
   backoff_.reset();
   refused_ = false;
   one_ways_.clear();
@@ -170,6 +228,7 @@ void Channel::opened(std::unique_ptr<Connection> connection) {
     if (!served && pending->withdraw()) pending->finish(fail(std::move(served).error()));
   }
   outbox_.restart(peer_->window);
+  own_link_.probed.notify();
 }
 
 std::optional<std::string> Channel::refusal() const {
@@ -188,9 +247,12 @@ void Channel::failed(const Error& error) {
   else
     env_.log().debug("rpc: {}", last_failure_);
   lost(last_failure_);
+  own_link_.probed.notify();
 }
 
 void Channel::lost(std::string_view why) {
+  link_ = estimate();
+  if (connection_) stepped_ = std::max(stepped_, connection_->inflow()->streamed());
   connection_.reset();
   demand_.reset();
   for (const auto& [id, pending] : calls_) {
@@ -225,6 +287,7 @@ std::optional<Ending> Channel::receive(Frame frame) {
   }
   PendingCall& pending = *place->second;
   pending.cost_ = frame_cost(header);
+  if (header.code == 0) note_answer(pending);
   env_.compute().acts_on(frame.message.size());
   pending.mismatched_ = frame.mismatched;
   if (frame.mismatched)

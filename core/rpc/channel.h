@@ -16,16 +16,20 @@
 #include "core/base/backoff.h"
 #include "core/env/event.h"
 #include "core/rpc/connection.h"
+#include "core/rpc/link_estimate.h"
 #include "core/rpc/outbox.h"
+#include "core/rpc/own_link.h"
 #include "core/rpc/pending_call.h"
+#include "core/rpc/round_trips.h"
 #include "core/rpc/types.h"
 
 namespace dogfs::rpc {
 
 class Channel final : private Connection::Receiver {
  public:
-  // `identity` and `stats` are the Client's; the first handshake fills in an unknown cluster.
-  Channel(Env& env, Address address, Identity& identity, const Options& options, Stats& stats);
+  // The references are the Client's; the first handshake fills in an unknown cluster.
+  Channel(Env& env, Address address, Identity& identity, const Options& options, Stats& stats,
+          OwnLink& own_link);
   ~Channel() override;
 
   Task<> run();
@@ -34,6 +38,9 @@ class Channel final : private Connection::Receiver {
                                              PendingCall::Ended ended, Buffer bulk,
                                              std::optional<uint32_t> bulk_crc);
   bool send(Method method, Buffer message, Buffer bulk);
+  void prepare();
+  LinkEstimate estimate() const;
+  uint64_t unsent_bytes() const { return outbox_.bytes(); }
   const std::optional<Peer>& peer() const { return peer_; }
   bool is_connected() const { return connection_ != nullptr; }
   std::optional<std::string> refusal() const;
@@ -49,6 +56,15 @@ class Channel final : private Connection::Receiver {
  private:
   friend class PendingCall;
   std::optional<Ending> receive(Frame frame) override;
+  void congested() override;
+  void ponged(const FrameHeader& pong, std::optional<Instant> pinged) override;
+  void note_answer(const PendingCall& call);
+  // The last progress that the call with this id shares with others.
+  Instant progress_for(uint64_t call) const;
+  Duration step_limit() const;
+  Task<Result<void>> look_up();
+  Task<Result<Stream>> connect();
+  Task<Result<Peer>> greet(Connection& connection);
   Result<void> admit(const Buffer& message, const Buffer& bulk) const;
   Result<void> check_role(Method method, const Peer& peer) const;
   Result<void> check_server(const Connection& connection, Peer& peer);
@@ -64,7 +80,20 @@ class Channel final : private Connection::Receiver {
   Identity& identity_;
   const Options& options_;
   Stats& stats_;
+  OwnLink& own_link_;
   std::optional<Peer> peer_;
+
+  RoundTrips round_trips_;
+  LinkEstimate link_;                 // without what round_trips_ and the present connection know
+  Instant stepped_ = Instant::min();  // the last progress before the present connection
+  bool resolving_ = false;
+  bool unresolved_ = false;  // the last look-up failed, so calls do not wait for the next
+  // The youngest call that has a response.
+  struct {
+    uint64_t call = 0;
+    Instant begun = Instant::min();
+    Instant at = Instant::min();
+  } answered_;
 
   Outbox outbox_;
   Event demand_;  // something waits to be sent

@@ -33,8 +33,8 @@ Channel* Client::channel(const Address& address) {
   if (place != channels_.end() && !place->second->is_outdated()) return place->second.get();
   if (place == channels_.end() && channels_.size() >= limits::kNodesMax) return nullptr;
   auto& channel = channels_[address];
-  auto outdated =
-      std::exchange(channel, std::make_unique<Channel>(env_, address, identity_, options_, stats_));
+  auto outdated = std::exchange(
+      channel, std::make_unique<Channel>(env_, address, identity_, options_, stats_, own_link_));
   if (outdated) {
     outdated->retire(*channel);
     std::erase_if(retired_, [](const auto& old) { return old->finished(); });
@@ -63,7 +63,8 @@ Task<Result<Reply>> Client::call(Address to, Method method, Buffer message, Dura
   CO_TRY(pending, start(
                       to, method, std::move(message), most, [&done] { done.set(); },
                       std::move(bulk), bulk_crc));
-  co_await done.wait_for(most);
+  do co_await done.wait_until(pending->due());
+  while (!pending->outcome() && env_.now() < pending->due());
   if (pending->outcome()) co_return std::move(*pending->outcome());
   co_return fail(pending->give_up(limit));
 }
@@ -71,6 +72,20 @@ Task<Result<Reply>> Client::call(Address to, Method method, Buffer message, Dura
 bool Client::send(const Address& to, Method method, Buffer message, Buffer bulk) {
   Channel* const target = channel(to);
   return target != nullptr && target->send(method, std::move(message), std::move(bulk));
+}
+
+void Client::prepare(const Address& address) {
+  if (Channel* const target = channel(address)) target->prepare();
+}
+
+LinkEstimate Client::estimate(const Address& address) const {
+  const auto place = channels_.find(address);
+  return place == channels_.end() ? LinkEstimate() : place->second->estimate();
+}
+
+uint64_t Client::unsent_bytes(const Address& address) const {
+  const auto place = channels_.find(address);
+  return place == channels_.end() ? 0 : place->second->unsent_bytes();
 }
 
 std::optional<Peer> Client::peer(const Address& address) const {

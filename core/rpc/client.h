@@ -12,6 +12,8 @@
 // Whether kUnknown may be retried only the caller knows. After a failed connect, calls to that
 // address fail at once until the back-off is over: whoever retries keeps its own pace.
 //
+// A call's `limit` bounds silence, not duration (README.md, "Time limits").
+//
 // Cancelling a call tells the server, which cancels the handler.
 
 #include <concepts>
@@ -22,7 +24,9 @@
 #include <string>
 
 #include "core/env/task.h"
+#include "core/rpc/link_estimate.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/own_link.h"
 #include "core/rpc/types.h"
 
 namespace dogfs {
@@ -56,8 +60,8 @@ class Client {
     return typed<Response>(call(std::move(to), method, serialize(request), limit, std::move(bulk)));
   }
 
-  // Begins a call and does not wait (pending_call.h). The caller gives it up after `limit`, which
-  // is at most limits::kCallDeadlineMax.
+  // Begins a call and does not wait (pending_call.h). The caller gives it up when it is due.
+  // `limit` is at most limits::kCallDeadlineMax.
   Result<std::unique_ptr<PendingCall>> start(const Address& to, Method method, Buffer message,
                                              Duration limit, std::move_only_function<void()> ended,
                                              Buffer bulk = {},
@@ -72,6 +76,13 @@ class Client {
     return send(to, method, serialize(message), std::move(bulk));
   }
 
+  // Begins to connect, for calls that will follow. Never waits.
+  void prepare(const Address& address);
+  LinkEstimate estimate(const Address& address) const;
+  OwnLink& own_link() { return own_link_; }
+  // The cost of the frames for that address that the socket has not taken yet.
+  uint64_t unsent_bytes(const Address& address) const;
+
   // Who answered there last; nothing before the first handshake.
   std::optional<Peer> peer(const Address& address) const;
   bool is_connected(const Address& address) const;
@@ -81,9 +92,14 @@ class Client {
   bool distrusts(const Address& address) const;
   // What this side says of itself; the cluster is known after the first handshake at the latest.
   const Identity& identity() const { return identity_; }
+  // Notified whenever an attempt to connect has taken a step, or has ended.
+  Event& connected() { return own_link_.probed; }
+  // Until keep_to(), no handshake settles the cluster. Connections to other clusters are then left.
+  void defer_cluster() { identity_.undecided = true; }
   // If the cluster is not known yet.
   void keep_to(ClusterId cluster) {
     if (!identity_.cluster) identity_.cluster = cluster;
+    identity_.undecided = false;
   }
   // This side has come to be a node of the cluster; connections made from now on say so.
   void become(NodeId node, StoreId store) {
@@ -111,6 +127,7 @@ class Client {
   Identity identity_;
   const Options options_;
   Stats stats_;
+  OwnLink own_link_{env_};
   Nursery* children_ = nullptr;  // while run() runs
   std::map<Address, std::unique_ptr<Channel>> channels_;
   std::vector<std::unique_ptr<Channel>> retired_;  // that finish their calls

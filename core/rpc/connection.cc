@@ -1,6 +1,7 @@
 #include "core/rpc/connection.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
@@ -40,7 +41,7 @@ Connection::Connection(Env& env, Stream stream, const Options& options, Stats& s
 Task<std::optional<Ending>> Connection::write_now(Outgoing frame) {
   frame.header.message_bytes = static_cast<uint32_t>(frame.message.size());
   Batch batch;
-  batch.add(frame, env_.now());
+  batch.add(frame);
   co_return co_await send_rest(batch);
 }
 
@@ -87,6 +88,7 @@ Task<std::expected<Peer, Ending>> Connection::read_hello(FrameType expected, Ide
 }
 
 Task<std::expected<Peer, Ending>> Connection::greet(Identity self) {
+  is_client_ = true;
   const Outgoing hello{
       .header = {.type = FrameType::kHello},
       .message = encode_hello(self, options_.window,
@@ -100,11 +102,11 @@ Task<std::expected<Peer, Ending>> Connection::greet(Identity self) {
 }
 
 Task<std::expected<Peer, Ending>> Connection::welcome(Identity self) {
-  const Deadline limit(env_, stream_, options_.connect_limit);
+  const Deadline limit(env_, stream_, options_.silent_limit);
   auto peer = co_await answer_hello(std::move(self));
   if (!peer && limit.expired())
     co_return std::unexpected(Ending{
-        Reason::kSilent, fmt::format("no handshake within {} ms", to_ms(options_.connect_limit))});
+        Reason::kSilent, fmt::format("no handshake within {} ms", to_ms(options_.silent_limit))});
   co_return peer;
 }
 
@@ -170,6 +172,7 @@ Task<> Connection::read(Outbox& outbox, Receiver& receiver) {
     if (!frame) {
       const auto [error, count] = co_await stream_.async_read_some(reader_.room(), kErrorAsValue);
       if (auto ending = reader_.came(error, count)) end(*std::move(ending));
+      if (inflow()->take_congestion()) receiver.congested();
     } else if (!*frame) {
       end(std::move(*frame).error());
     } else if (auto ending = dispatch(*std::move(*frame), outbox, receiver)) {
@@ -197,9 +200,13 @@ std::optional<Ending> Connection::dispatch(Frame frame, Outbox& outbox, Receiver
       return Ending{Reason::kProtocol,
                     fmt::format("{} bytes of credit that were never taken", header.call)};
     case FrameType::kPing:
-      if (outbox.push_control({.type = FrameType::kPong})) return std::nullopt;
+      if (pong(Pong::kAnswer)) return std::nullopt;
       return Ending{Reason::kProtocol, "pings are sent and their answers not read"};
-    case FrameType::kPong: return std::nullopt;
+    case FrameType::kPong:
+      receiver.ponged(header, static_cast<Pong>(header.method) == Pong::kAnswer
+                                  ? std::exchange(pinged_, std::nullopt)
+                                  : std::nullopt);
+      return std::nullopt;
     case FrameType::kGoodbye: return peers_goodbye(frame);
     case FrameType::kHello:
     case FrameType::kHelloReply: return Ending{Reason::kProtocol, "a second handshake"};
@@ -213,7 +220,7 @@ Task<> Connection::write(Outbox& outbox, Receiver& receiver) {
     while (!batch.full()) {
       const auto frame = outbox.take();
       if (!frame) break;
-      batch.add(*frame, env_.now());
+      batch.add(*frame);
     }
     note_sent(batch, batch.write_at_once(stream_));
     receiver.wrote();
@@ -226,21 +233,34 @@ Task<> Connection::write(Outbox& outbox, Receiver& receiver) {
   writer_done_.set();
 }
 
+bool Connection::pong(Pong kind, uint64_t call) {
+  const uint64_t rate = (inflow()->rate() + kPongRateUnit - 1) / kPongRateUnit;
+  return outbox_ != nullptr && outbox_->push_control({.type = FrameType::kPong,
+                                                      .call = call,
+                                                      .method = std::to_underlying(kind),
+                                                      .deadline_ms = static_cast<uint32_t>(
+                                                          std::min<uint64_t>(rate, UINT32_MAX))});
+}
+
+// A client pings all the time, to measure the round trip. A server pings only a silent client.
 Task<> Connection::watch(Outbox& outbox) {
-  Instant pinged = Instant::min();
+  Instant looked = env_.now();
+  const auto next_ping = [&] {
+    return is_client_ ? looked + options_.ping_after
+                      : std::max(looked, reader_.heard()) + options_.ping_after * 3 / 2;
+  };
   for (;;) {
-    const Instant heard = reader_.heard();
-    const bool waits_for_pong = pinged > heard;
-    co_await env_.sleep_until(heard +
-                              (waits_for_pong ? options_.silent_limit : options_.ping_after));
-    const Duration silence = env_.now() - reader_.heard();
-    if (silence >= options_.silent_limit) {
+    co_await env_.sleep_until(std::min(next_ping(), reader_.heard() + options_.silent_limit));
+    const Instant now = env_.now();
+    if (const Duration silence = now - reader_.heard(); silence >= options_.silent_limit) {
       end(Ending{Reason::kSilent, fmt::format("nothing heard for {} ms", to_ms(silence))});
       co_return;
     }
-    if (silence < options_.ping_after || pinged > reader_.heard()) continue;
-    pinged = env_.now();
-    if (!outbox.push_control({.type = FrameType::kPing})) continue;  // the silence will end it
+    if (now < next_ping()) continue;
+    // The answer to a ping may wait behind a long frame, whose sender needs a sign of life.
+    if (pinged_ && is_client_ && reader_.heard() > looked) pong(Pong::kReceiving);
+    if (!pinged_ && outbox.push_control({.type = FrameType::kPing})) pinged_ = now;
+    looked = now;
   }
 }
 

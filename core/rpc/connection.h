@@ -35,6 +35,10 @@ class Connection {
     virtual std::optional<Ending> receive(Frame frame) = 0;
     // Frames were taken from the outbox and written.
     virtual void wrote() {}
+    // Incoming frames have kept the connection busy for a while.
+    virtual void congested() {}
+    // `pinged`: when the ping that this pong answers was queued.
+    virtual void ponged(const FrameHeader& /*pong*/, std::optional<Instant> /*pinged*/) {}
   };
 
   Connection(Env& env, Stream stream, const Options& options, Stats& stats);
@@ -46,7 +50,7 @@ class Connection {
   // The peer's, after the handshake.
   const Greeting& greeting() const { return greeting_; }
   // The handshake. If it fails on our judgement the peer has been told why, when that was possible.
-  // Who greets limits the time; a welcome ends by itself after Options::connect_limit.
+  // Who greets limits the time; a welcome ends by itself after Options::silent_limit.
   Task<std::expected<Peer, Ending>> greet(Identity self);
   Task<std::expected<Peer, Ending>> welcome(Identity self);
   // Says goodbye instead of a handshake.
@@ -59,6 +63,9 @@ class Connection {
   // What cost that much is no longer held. Only while run() runs is it of any effect.
   void consumed(uint64_t cost);
   uint64_t held() const { return options_.window - reader_.credit() - owed_; }
+  const std::shared_ptr<Inflow>& inflow() const { return reader_.inflow(); }
+  // Sends a pong. False: too many control frames wait, or run() does not run.
+  bool pong(Pong kind, uint64_t call = 0);
 
  private:
   Task<std::expected<Peer, Ending>> read_hello(FrameType expected, Identity self);
@@ -83,6 +90,8 @@ class Connection {
   Greeting greeting_;
   Outbox* outbox_ = nullptr;  // while run() runs
   uint64_t owed_ = 0;         // consumed, and not yet given back
+  bool is_client_ = false;
+  std::optional<Instant> pinged_;  // while a ping is unanswered
   std::optional<Ending> ending_;
   Event ended_;
   Event reader_done_;

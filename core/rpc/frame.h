@@ -36,6 +36,14 @@ enum class FrameType : uint8_t {
 };
 std::string_view frame_type_name(FrameType type);
 
+// What a pong says, in the field of the method. Older builds read and send only kAnswer.
+enum class Pong : uint16_t {
+  kAnswer,     // to a ping
+  kReceiving,  // bytes keep arriving, of frames behind the request that the pong names
+  kWorking,    // the handler of the named call is moving bytes to or from other servers
+};
+inline constexpr uint64_t kPongRateUnit = 64;  // bytes a second, in a pong's field of the deadline
+
 // Why a connection ended. Numbers are part of the wire format.
 enum class Reason : uint16_t {
   kGarbage = 1,   // not our frames at all
@@ -67,7 +75,7 @@ struct FrameHeader {
   uint64_t call = 0;         // call id; kCredit: bytes given back
   uint16_t method = 0;       // requests and one-ways
   uint16_t code = 0;         // responses: 0 or a Code; kGoodbye: a Reason
-  uint32_t deadline_ms = 0;  // requests: time that is left; error responses: encode_reason()
+  uint32_t deadline_ms = 0;  // requests: the time limit; error responses: encode_reason()
   uint32_t message_bytes = 0;
   uint32_t bulk_bytes = 0;
   uint32_t body_crc = 0;

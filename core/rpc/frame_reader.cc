@@ -21,7 +21,11 @@ constexpr size_t kNamedBulkBytes = 16 * limits::kKiB;
 }  // namespace
 
 FrameReader::FrameReader(Env& env, Stream& stream, Stats& stats)
-    : env_(env), stream_(stream), stats_(stats), heard_(env.now()), ahead_(kReadAheadBytes) {}
+    : env_(env),
+      stream_(stream),
+      stats_(stats),
+      inflow_(std::make_shared<Inflow>(env.now())),
+      ahead_(kReadAheadBytes) {}
 
 // A short rest is read with whatever follows it; a long one goes where it belongs.
 FrameReader::Part* FrameReader::long_rest() {
@@ -46,7 +50,7 @@ std::optional<Ending> FrameReader::came(error_code error, size_t count) {
   if (error && (unfinished_ || has_read_ahead()))
     return Ending{Reason::kTruncated, fmt::format("ended within a frame: {}", error.message())};
   if (error) return Ending{Reason::kLost, error.message()};
-  heard_ = env_.now();
+  inflow_->add(count, unfinished_.has_value(), env_.now());
   stats_.bytes_received += count;
   Part* const part = long_rest();
   (part != nullptr ? part->filled : end_) += count;

@@ -5,11 +5,13 @@
 
 #include <cstdint>
 #include <expected>
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include "core/base/time.h"
 #include "core/env/network.h"
+#include "core/rpc/inflow.h"
 #include "core/rpc/types.h"
 
 namespace dogfs {
@@ -36,7 +38,9 @@ class FrameReader {
   // Reads and forgets until the stream ends or fails, so that the peer can read our goodbye.
   Task<> drain();
   // When bytes last came.
-  Instant heard() const { return heard_; }
+  Instant heard() const { return inflow_->heard(); }
+  // Handlers may keep it beyond the connection.
+  const std::shared_ptr<Inflow>& inflow() const { return inflow_; }
 
  private:
   // The message or the bulk of a frame that has not come whole yet.
@@ -74,7 +78,7 @@ class FrameReader {
   Env& env_;
   Stream& stream_;
   Stats& stats_;
-  Instant heard_;
+  const std::shared_ptr<Inflow> inflow_;
   std::vector<uint8_t> ahead_;  // read, from begin_ to end_ not yet used
   size_t begin_ = 0;
   size_t end_ = 0;

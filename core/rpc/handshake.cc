@@ -22,6 +22,7 @@ Buffer encode_hello(const Identity& identity, uint64_t window, const Greeting& g
   hello.set_version_max(kFormatVersion);
   hello.set_credentials(std::string(identity.credentials.text()));
   hello.set_window(window);
+  hello.set_leads(identity.leads);
   hello.set_security(static_cast<uint32_t>(greeting.security));
   hello.set_has_key(greeting.has_key);
   hello.set_is_server(greeting.is_server);
@@ -48,6 +49,7 @@ std::expected<Peer, Ending> decode_hello(const Buffer& message, Greeting* greeti
   peer.identity.node = NodeId(hello.node_id());
   peer.identity.store = StoreId(hello.store_id());
   peer.identity.credentials = Buffer::copy(hello.credentials());
+  peer.identity.leads = hello.leads();
   peer.version = kFormatVersion;
   peer.window = hello.window();
   if (greeting != nullptr)

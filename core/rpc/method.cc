@@ -74,6 +74,7 @@ constexpr auto kRules = std::to_array<MethodRule>({
     {Method::kMetrics,            "metrics",              kServers,  kOperators},
     {Method::kLogs,               "logs",                 kServers,  kOperators},
     {Method::kKeepLogs,           "keep_logs",            kServers,  kGateway},
+    {Method::kEcho,               "echo",                 kServers,  kAnyKey},
     {Method::kReadClock,          "read_clock",           kServers,  kMetadata},
     {Method::kClusterTime,        "cluster_time",         kMetadata, kKnown},
     {Method::kAcceptTime,         "accept_time",          kMetadata, kAdmin},

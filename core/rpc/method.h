@@ -80,6 +80,7 @@ enum class Method : uint16_t {
   kMetrics = 500,
   kLogs = 501,
   kKeepLogs = 502,  // of a gateway, which nobody can ask
+  kEcho = 503,      // the reply has the bulk of the request (echo.h)
 };
 
 // A line of the table in method.cc, which says who may ask what. A method without a line is refused

@@ -20,8 +20,8 @@ struct Outgoing {
   Buffer message;
   Buffer bulk;
   std::optional<uint32_t> bulk_crc = std::nullopt;  // as in Reply
-  Instant deadline = kNever;  // requests; turned into what is left when written
-  StoredRange stored = {};    // as in Reply
+  std::optional<Duration> limit = {};               // of a request, for its handler
+  StoredRange stored = {};                          // as in Reply
 };
 
 class Outbox {

@@ -1,8 +1,10 @@
 #include "core/rpc/pending_call.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "core/base/mutation.h"
 #include "core/rpc/channel.h"
 
 namespace dogfs::rpc {
@@ -19,6 +21,8 @@ PendingCall::PendingCall(Channel& channel, Outgoing request, Ended ended)
     : channel_(channel),
       id_(++channel.last_call_),
       method_(static_cast<Method>(request.header.method)),
+      begun_(channel.env_.now()),
+      limit_(request.limit.value_or(limits::kCallDeadlineMax)),
       ended_(std::move(ended)) {
   request.header.call = id_;
   ticket_ = channel_.outbox_.push(std::move(request));
@@ -38,8 +42,31 @@ PendingCall::~PendingCall() {
       channel_.outbox_.push_control({.type = FrameType::kCancel, .call = id_});
 }
 
+Instant PendingCall::progressed() const {
+  // Mutant M6601: a call's limit measures its age.
+  if (MUTANT("M6601")) return Instant::min();
+  const Instant last = outcome_ ? progress_ : std::max(progress_, channel_.progress_for(id_));
+  return last > begun_ ? last : Instant::min();
+}
+
+Instant PendingCall::moved() const { return std::max(begun_, progressed()); }
+
+Instant PendingCall::due() const {
+  // A look-up is progress at every moment, so a tiny limit would make its caller spin.
+  const Duration least =
+      channel_.resolving_ ? waits::kGlance : waits::kRoundTrips * channel_.round_trips_.recent();
+  return moved() + std::max(limit_, least);
+}
+
+Duration PendingCall::overtaken_by() const {
+  return std::max(channel_.answered_.begun, begun_) - begun_;
+}
+
 Error PendingCall::give_up(Duration waited) {
   const std::string server = channel_.address_.to_string();
+  if (channel_.resolving_ && withdraw())
+    return {Code::kUnavailable,
+            fmt::format("not sent to {}: the name server has not answered the look-up", server)};
   if (withdraw())
     return {Code::kUnavailable, fmt::format("not sent to {} {}", server, within_limit(waited))};
   return {Code::kUnknown, fmt::format("{} did not answer {} {}", server, method_name(method_),
@@ -53,6 +80,7 @@ bool PendingCall::withdraw() {
 
 void PendingCall::finish(Result<Reply> outcome) {
   if (outcome_) return;
+  progress_ = std::max(progress_, channel_.progress_for(id_));
   outcome_.emplace(std::move(outcome));
   ended_();
 }

@@ -30,6 +30,16 @@ class PendingCall {
   // The outcome is an error because stored bytes failed their checksum. Only the server can tell
   // whether they are damaged.
   bool mismatched() const { return mismatched_; }
+  // When the call began, or last made progress: its connection took a step, or bytes moved that
+  // belong to the call or are ahead of it.
+  Instant moved() const;
+  // The same without the beginning: Instant::min() until the call has made progress.
+  Instant progressed() const;
+  // How much younger the youngest answered call of this connection is. Replies leave in the order
+  // in which they are ready, so this much of the delay is the server's, and not the network's.
+  Duration overtaken_by() const;
+  // When the call will have been silent for its limit. Progress postpones it, so ask again then.
+  Instant due() const;
   // The error of a call without an outcome whose caller waits no longer, after `waited`.
   Error give_up(Duration waited);
 
@@ -43,6 +53,9 @@ class PendingCall {
   Channel& channel_;
   const uint64_t id_;
   const Method method_;
+  const Instant begun_;
+  const Duration limit_;
+  Instant progress_ = Instant::min();  // that concerns this call alone
   Ended ended_;
   Outbox::Ticket ticket_ = 0;
   bool withdrawn_ = false;

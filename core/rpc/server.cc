@@ -122,7 +122,7 @@ Task<> Server::serve_with_trust(Stream stream, uint64_t arrival, Event& over) {
   const std::string from = stream.peer().to_string();
   Network::IdentitySource identity = [this] { return env_.trust()->identity(); };
   auto accepted =
-      co_await within(env_, options_.connect_limit,
+      co_await within(env_, options_.silent_limit,
                       env_.network().accept_tls(std::move(stream), std::move(identity)));
   if (!accepted) {
     const bool silent = accepted.error().is(Code::kDeadline);

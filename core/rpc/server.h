@@ -20,6 +20,7 @@
 #include "core/base/metrics.h"
 #include "core/env/task.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/own_link.h"
 #include "core/rpc/request_queue.h"
 #include "core/rpc/types.h"
 
@@ -73,6 +74,9 @@ class Server {
   void handle_directly(Method method, DirectHandler handler);
   void add_shortcut(Method method, Shortcut shortcut);
   void handle_one_way(Method method, OneWayHandler handler);
+  // For a handler that moves bytes to or from other servers, and limits their silence itself. The
+  // time of its calls stands still while `link` is congested. The link outlives serve().
+  void wait_for_transfers(Method method, const OwnLink& link) { transferring_[method] = &link; }
   // f(Request, Call) -> Task<Result<Answer<Response>>>, protobufs both. Bytes that are no Request
   // are answered with kInvalid. f is copied for each call: capture only pointers.
   template <class Request, class F>
@@ -82,6 +86,8 @@ class Server {
   // Serves Method::kRelayed: the request within reaches its handler with its true caller. Where no
   // proofs are required, `is_relay` says whether the node that a peer claims to be may vouch.
   void accept_relayed(std::function<bool(NodeId)> is_relay) { is_relay_ = std::move(is_relay); }
+  // Asked for Identity::leads in each handshake.
+  void set_leads(std::function<bool()> leads) { leads_ = std::move(leads); }
 
   // Until cancelled, or until the listener is closed. Several may run side by side.
   Task<> serve(std::unique_ptr<Listener> listener);
@@ -126,10 +132,12 @@ class Server {
   uint64_t denied_ = 0;
   uint64_t shortcuts_taken_ = 0;
   std::function<bool(NodeId)> is_relay_;
+  std::function<bool()> leads_;
   std::map<Method, Handler> handlers_;
   std::map<Method, DirectHandler> direct_handlers_;
   std::map<Method, Shortcut> shortcuts_;
   std::map<Method, OneWayHandler> one_way_handlers_;
+  std::map<Method, const OwnLink*> transferring_;
 };
 
 }  // namespace dogfs::rpc

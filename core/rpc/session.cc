@@ -11,6 +11,11 @@
 #include "core/rpc/relay.h"
 
 namespace dogfs::rpc {
+namespace {
+
+constexpr Duration kCheckTransfersEvery = 250ms;
+
+}  // namespace
 
 Session::Session(Server& server, Stream stream, uint64_t arrival)
     : env_(server.env_),
@@ -28,7 +33,9 @@ Session::~Session() {
 
 Task<> Session::run() {
   const std::string from = connection_.peer().to_string();
-  auto greeted = co_await connection_.welcome(server_.identity_);
+  Identity self = server_.identity_;
+  self.leads = server_.leads_ && server_.leads_();
+  auto greeted = co_await connection_.welcome(std::move(self));
   if (!greeted) {
     ++server_.stats_.endings[static_cast<size_t>(greeted.error().reason)];
     if (greeted.error().reason == Reason::kLost)  // somebody looked whether anybody is here
@@ -69,6 +76,10 @@ std::optional<Ending> Session::receive(Frame frame) {
   }
 }
 
+void Session::congested() {
+  connection_.pong(Pong::kReceiving, std::exchange(reported_request_, last_request_));
+}
+
 const Peer& Session::caller_of(const Frame& frame) const {
   const auto relayed = relayed_.find(frame.header.call);
   const bool is_relayed = relayed != relayed_.end() && frame.header.type == FrameType::kRequest;
@@ -85,6 +96,7 @@ Call Session::make_call(Frame frame) const {
   if (frame.header.deadline_ms != 0)
     call.deadline = env_.now() + std::min<Duration>(limits::kCallDeadlineMax,
                                                     frame.header.deadline_ms * Duration(1ms));
+  if (call.method == Method::kShardBegin) call.inflow = connection_.inflow();
   if (call.method == Method::kRelay) {
     Voucher voucher{.peer = peer_, .greeting = connection_.greeting()};
     if (const TlsProof* proof = connection_.proof()) voucher.proof = *proof;
@@ -140,6 +152,7 @@ void Session::note_proof(bool was_served) {
 
 std::optional<Ending> Session::request(Frame frame) {
   const uint64_t id = frame.header.call;
+  last_request_ = id;
   const uint64_t cost = frame_cost(frame.header);
   if (calls_.contains(id) || direct_.contains(id) || queued_.contains(id))
     return Ending{Reason::kProtocol, fmt::format("call {} is under way already", id)};
@@ -204,6 +217,7 @@ bool Session::drop_queued(uint64_t id) {
 void Session::begin(uint64_t id, Call call, uint64_t cost) {
   env_.compute().acts_on(call.message.size());
   env_.compute().serves_request();
+  if (server_.transferring_.contains(call.method)) watch(env_.now() + kCheckTransfersEvery);
   const auto direct = server_.direct_handlers_.find(call.method);
   if (direct != server_.direct_handlers_.end())
     return begin_directly(direct->second, id, std::move(call), cost);
@@ -259,6 +273,19 @@ void Session::watch(Instant deadline) {
   look_.emplace(env_, deadline, [this] { end_overdue(); });
 }
 
+// False: the call's time runs whatever other transfers do.
+bool Session::extend_for_transfers(uint64_t id, Method method, Instant begun, Instant& deadline) {
+  const auto link = server_.transferring_.find(method);
+  const Instant now = env_.now();
+  if (link == server_.transferring_.end() || deadline == kNever || now - begun > waits::kShardCheck)
+    return false;
+  if (link->second->congested > std::max(begun, now - waits::kHedge)) {
+    deadline += now - std::max(begun, transfers_checked_);
+    connection_.pong(Pong::kWorking, id);
+  }
+  return true;
+}
+
 void Session::end_overdue() {
   const Instant now = env_.now();
   Instant earliest = kNever;
@@ -266,11 +293,22 @@ void Session::end_overdue() {
     if (deadline > now) earliest = std::min(earliest, deadline);
     return deadline <= now;
   };
-  for (const auto& [id, running] : calls_)
-    if (is_overdue(running->deadline)) running->scope.cancel();
+  for (const uint64_t id : waiting_) {
+    Running& running = *calls_.at(id);
+    running.held_back |= running.deadline <= now && !has_room();
+  }
+  bool transfers = false;
+  for (const auto& [id, running] : calls_) {
+    transfers |= extend_for_transfers(id, running->method, running->begun, running->deadline);
+    if (!running->held_back && is_overdue(running->deadline)) running->scope.cancel();
+  }
   std::vector<uint64_t> overdue;
-  for (const auto& [id, direct] : direct_)
+  for (auto& [id, direct] : direct_) {
+    transfers |= extend_for_transfers(id, direct.method, direct.begun, direct.deadline);
     if (is_overdue(direct.deadline)) overdue.push_back(id);
+  }
+  transfers_checked_ = now;
+  if (transfers) earliest = std::min(earliest, now + kCheckTransfersEvery);
   next_look_ = kNever;
   watch(earliest);
   for (const uint64_t id : overdue)
@@ -332,6 +370,10 @@ void Session::start_waiting() {
 
 Task<> Session::run_call(uint64_t id) {
   Running& running = *calls_.at(id);
+  if (std::exchange(running.held_back, false)) {
+    running.call.deadline = running.deadline += env_.now() - running.begun;
+    watch(running.deadline);
+  }
   if (env_.now() < running.deadline) {
     co_await running.scope.run(run_handler(running));
   } else {

@@ -42,12 +42,13 @@ class Session final : private Connection::Receiver {
     const Handler& handler;
     const Method method;
     const Instant begun;
-    const Instant deadline;
+    Instant deadline;
     Call call;            // until the handler takes it
     const uint64_t cost;  // held of the window
     CancelScope scope;    // of the handler
     std::optional<Result<Reply>> result;
     bool cancelled = false;
+    bool held_back = false;  // it waited beyond its deadline for earlier responses to leave
   };
   // A call with a direct handler, begun and not answered.
   struct Direct {
@@ -70,6 +71,7 @@ class Session final : private Connection::Receiver {
 
   std::optional<Ending> receive(Frame frame) override;
   void wrote() override { start_waiting(); }
+  void congested() override;
   Result<void> admit(Method method);
   Result<void> check_relay();
   Result<void> unwrap_relayed(Frame& frame);
@@ -92,6 +94,7 @@ class Session final : private Connection::Receiver {
   Task<> run_handler(Running& running);
   void watch(Instant deadline);
   void end_overdue();
+  bool extend_for_transfers(uint64_t id, Method method, Instant begun, Instant& deadline);
   void finish(uint64_t id);
   void respond(uint64_t id, Result<Reply> result);
 
@@ -101,7 +104,10 @@ class Session final : private Connection::Receiver {
   Outbox outbox_;
   Peer peer_;
   CallerCheck caller_;
-  uint64_t arrival_;             // 0 once it is proven
+  uint64_t arrival_;  // 0 once it is proven
+  uint64_t last_request_ = 0;
+  uint64_t reported_request_ = 0;  // last_request_, when progress was last reported
+  Instant transfers_checked_ = Instant::min();
   Nursery* children_ = nullptr;  // while serve() runs
   std::map<uint64_t, Queued> queued_;
   std::map<uint64_t, std::unique_ptr<Running>> calls_;

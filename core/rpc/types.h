@@ -26,6 +26,8 @@ struct Identity {
   NodeId node;         // zero: a client
   StoreId store;       // of the data directory; zero for a client
   Buffer credentials;  // opaque, at most limits::kCredentialBytesMax
+  bool leads = false;  // a hint: this metadata server led the root group at the handshake
+  bool undecided = false;  // never sent; see Client::defer_cluster()
 };
 
 // What the other side said of itself, and where it is.
@@ -48,6 +50,7 @@ struct Reply {
   StoredRange stored = {};
 };
 
+class Inflow;
 struct Voucher;
 
 // A request as its handler gets it.
@@ -62,13 +65,14 @@ struct Call {
   std::vector<uint32_t> bulk_pieces = {};
   Instant deadline = kNever;  // by this node's clock; the caller has given up then
   std::shared_ptr<const Voucher> voucher = {};  // of Method::kRelay: for the caller (relay.h)
+  std::shared_ptr<const Inflow> inflow = {};    // of the connection, for Method::kShardBegin
 };
 
 struct Options {
-  Duration connect_limit = waits::kConnect;  // connect and handshake; of a server, the handshake
+  Duration connect_limit = waits::kConnect;  // for each step of a client's handshake
   Duration backoff_min = 50ms;               // after a failed connect; doubles, with jitter
   Duration backoff_max = 1s;
-  Duration ping_after = waits::kPingEvery;            // nothing heard for this long
+  Duration ping_after = waits::kPingEvery;            // between the pings of a client
   Duration silent_limit = waits::kConnectionSilence;  // then the connection is taken for dead
   Duration linger = waits::kGoodbye;                  // to let the peer read why it is refused
   uint64_t window = limits::kConnectionWindowBytes;   // received bytes held for handlers or callers

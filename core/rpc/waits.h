@@ -7,13 +7,16 @@
 
 namespace dogfs::waits {
 
+// A call may be silent for so many round trips, whatever its limit: a packet may be lost twice.
+inline constexpr int kRoundTrips = 4;
+
 // A first look-up of a name. The resolver's defaults allow three name servers two tries of 5 s.
 inline constexpr Duration kNameLookUp = 45s;
-// TCP's handshake, with one lost packet. It doubles after each attempt that took longer.
+// Each step of a connection (TCP, TLS, hello), with one lost packet.
 inline constexpr Duration kConnect = 2s;
 // Between pings, which measure the round trip and show that the peer is there.
 inline constexpr Duration kPingEvery = 2s;
-// Without a byte, a connection or its handshake counts as dead: several pings went unanswered.
+// Without a byte, a connection counts as dead: several pings went unanswered.
 inline constexpr Duration kConnectionSilence = 8s;
 // For a refused peer to read why. If that takes longer, only the reason is lost.
 inline constexpr Duration kGoodbye = 300ms;
@@ -57,7 +60,7 @@ inline constexpr Duration kShardRead = 6s;
 inline constexpr Duration kRepairRead = 15s;
 // A server or writer that cannot be spared, and may wait for a busy disk.
 inline constexpr Duration kShardWork = 30s;
-// A server reads a whole shard to verify it, and sends nothing meanwhile.
+// A server verifies a whole shard, or waits for other servers over a congested link.
 inline constexpr Duration kShardCheck = 5min;
 
 // Three missed heartbeats: a chunk server gets no new shards.
@@ -70,5 +73,20 @@ inline constexpr Duration kClaimSilence = 30s;
 inline constexpr Duration kLeaseSilence = 1min;
 // A silent client loses its session, and opens another when it returns.
 inline constexpr Duration kSessionSilence = 10min;
+
+// An identity provider, for which a person waits at a login.
+inline constexpr Duration kIdentityProvider = 10s;
+// An HTTP server that has not answered yet, so that its address may be wrong.
+inline constexpr Duration kHttpFirstAnswer = 20s;
+// All headers of a request to a gateway, at most 16 KiB. Their sender is still anonymous, so this
+// bounds their duration.
+inline constexpr Duration kHttpHead = 30s;
+// A gateway's client within a body or between requests, and the source of an import.
+inline constexpr Duration kHttpSilence = 60s;
+// A backup's store, which may copy a pack to other sites before it answers.
+inline constexpr Duration kBackupStore = 5min;
+// A gateway's client that takes no byte of an answer. TCP shows progress only in steps of 64 KiB or
+// more, so a slow reader looks like a reader that pauses.
+inline constexpr Duration kHttpReader = 1h;
 
 }  // namespace dogfs::waits

@@ -221,7 +221,7 @@ TEST_CASE("a connection whose handshake does not come to an end is closed in tim
     nodes.run_client([&](Env& env, Client&) {
       return dawdle(env, nodes.address, good_hello().substr(0, said), heard);
     });
-    CHECK(nodes.finish(2 * nodes.options.connect_limit));
+    CHECK(nodes.finish(nodes.options.silent_limit + 1s));
     CHECK(heard.ended);
     CHECK(heard.types.empty());
     CHECK(nodes.server->connections() == 0);

@@ -127,7 +127,7 @@ TEST_CASE("rpc: connections that prove nothing make room for each other, and for
   const SecureCluster cluster;
   Nodes nodes(1);
   nodes.bounds.connections = 20;
-  nodes.options.connect_limit = 60s;
+  nodes.options.connect_limit = nodes.options.silent_limit = 60s;
   nodes.serve([&](Env& env, Server& server) {
     env.set_trust(Trust::of_server(cluster.certify(1, Role::kMetadata)));
     echo_setup(1ms)(env, server);

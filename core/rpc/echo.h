@@ -1,0 +1,27 @@
+#pragma once
+// The two probes that tell a path which drops large packets from a server that is down. An echo
+// needs full-sized packets in both directions, and a knock needs only small packets.
+
+#include "core/base/buffer.h"
+#include "core/base/error.h"
+#include "core/env/env.h"
+#include "core/env/network.h"
+
+namespace dogfs::rpc {
+
+class Server;
+
+// Answers Method::kEcho.
+void serve_echo(Server& server);
+// The bulk of an echo. If it is dropped, so is all that follows it on its connection.
+Buffer echo_padding();
+
+struct Knock {
+  Duration took{};     // two round trips
+  bool local = false;  // the server is on this machine
+};
+// Exchanges hellos on a new connection. It has no TLS, whose certificates may fill a packet, so the
+// answer proves no identity. `limit` bounds each round trip.
+Task<Result<Knock>> knock(Env& env, Address server, Duration limit);
+
+}  // namespace dogfs::rpc
