@@ -312,6 +312,9 @@ Task<Result<std::shared_ptr<OpenShard>>> Store::open_shard(ShardName name) {
   // Meanwhile it may have been removed or replaced: then this read may see the old file, but later
   // ones must not.
   if (Entry* entry = unchanged(name, writing)) {
+    // Another read may have opened it meanwhile, and that read's reply still needs its handle.
+    // Mutant M6606: the second handle replaces the first.
+    if (auto open = open_shards_.find(name); open && !MUTANT("M6606")) co_return open;
     entry->facts = opened->facts();
     open_shards_.insert(opened);
   }
