@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/proto/chunk.pb.h"
+#include "core/rpc/client.h"
 #include "core/rpc/server.h"
 #include "core/rpc/waits.h"
 #include "nodes/capability/places.h"
@@ -20,6 +21,7 @@ constexpr Duration kPartReadLimit = waits::kShardWork;
 }  // namespace
 
 void PartService::register_with(rpc::Server& server) {
+  server.wait_for_transfers(rpc::Method::kBlockRebuild, reads_.rpc().own_link());
   server.handle<proto::BlockRebuildRequest>(
       rpc::Method::kBlockRebuild, [this](proto::BlockRebuildRequest request, rpc::Call call) {
         return rebuild({env_.trust(), call.peer.principal}, std::move(request), call.deadline);

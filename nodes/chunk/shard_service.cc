@@ -94,7 +94,7 @@ void ShardService::register_with(rpc::Server& server) {
   server.handle<proto::ShardBeginRequest>(
       Method::kShardBegin, [this](proto::ShardBeginRequest request, Call call) {
         clients_.called(call.peer);
-        return begin(guard_of(call), std::move(request),
+        return begin(guard_of(call), std::move(request), std::move(call.inflow),
                      {std::move(call.bulk), call.bulk_crc, std::move(call.bulk_pieces)});
       });
   server.handle<proto::ShardWriteRequest>(
@@ -125,9 +125,9 @@ void ShardService::register_with(rpc::Server& server) {
 }
 
 // What is wrong with a name or a shape is the store's to say.
-ShardService::Answered<proto::ShardBeginReply> ShardService::begin(Guard guard,
-                                                                   proto::ShardBeginRequest request,
-                                                                   chunk::CheckedBytes bytes) {
+ShardService::Answered<proto::ShardBeginReply> ShardService::begin(
+    Guard guard, proto::ShardBeginRequest request, std::shared_ptr<const rpc::Inflow> inflow,
+    chunk::CheckedBytes bytes) {
   const chunk::StripeShape shape{request.k(), request.m(), request.cell_bytes()};
   const chunk::ShardName name = name_of(request.name());
   trace_shard(env_, request.trace(), "write", name, request.expected_bytes());
@@ -142,7 +142,7 @@ ShardService::Answered<proto::ShardBeginReply> ShardService::begin(Guard guard,
                                             .shard = name,
                                             .range = {0, length},
                                             .terms = capability::upload_terms(shape, origin)}));
-  Uploader uploader{.client = guard.client()};
+  Uploader uploader{.client = guard.client(), .inflow = std::move(inflow)};
   if (shown) uploader.bytes_max = shown->range.length;
   if (!shown && request.room_use() <= std::to_underlying(placement::RoomUse::kFreeing))
     uploader.room_use = static_cast<placement::RoomUse>(request.room_use());

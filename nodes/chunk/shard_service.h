@@ -8,6 +8,7 @@
 #include "core/chunk/shard_file.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
+#include "core/rpc/inflow.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/types.h"
 #include "nodes/capability/guard.h"
@@ -65,6 +66,7 @@ class ShardService {
   Answered<Message> reporting_damage(Answered<Message> work);
   Guard guard_of(const rpc::Call& call) const;
   Answered<proto::ShardBeginReply> begin(Guard guard, proto::ShardBeginRequest request,
+                                         std::shared_ptr<const rpc::Inflow> inflow,
                                          chunk::CheckedBytes bytes);
   Answered<proto::ShardWriteReply> write(Guard guard, proto::ShardWriteRequest request,
                                          chunk::CheckedBytes bytes);

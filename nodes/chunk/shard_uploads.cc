@@ -58,6 +58,17 @@ class ShardUploads::Upload {
   // True when there is something for its task to do.
   bool has_work() const { return over || queue.contains(written) || end; }
   bool ended() const { return over || finished || failure; }
+  void hear(Instant now) {
+    last_heard = now;
+    if (uploader.inflow) inflow_when_heard = uploader.inflow->bytes();
+  }
+  // Its next bytes may be waiting behind other frames of the same sender, but not behind more
+  // than a sender has in flight.
+  Instant silent_since() const {
+    const bool may_be_queued = uploader.inflow && uploader.inflow->bytes() - inflow_when_heard <
+                                                      limits::kUploadQueueBytesMax;
+    return may_be_queued ? std::max(last_heard, uploader.inflow->streamed()) : last_heard;
+  }
   // These bytes were brought by an earlier call.
   bool has_heard(uint64_t offset, size_t length) const {
     if (offset < written) return length <= written - offset;
@@ -85,6 +96,7 @@ class ShardUploads::Upload {
   std::optional<Error> failure;
   bool over = false;  // aborted, replaced or given up
   Instant last_heard;
+  uint64_t inflow_when_heard = 0;
   Event changed;  // notified at every change of the above
 };
 
@@ -113,7 +125,7 @@ void ShardUploads::give_up_silent() {
   for (auto each = uploads_.begin(); each != uploads_.end();) {
     Upload& upload = *each->second;
     const bool busy = upload.end && !upload.ended();
-    if (busy || env_.now() - upload.last_heard < silence_) {
+    if (busy || env_.now() - upload.silent_since() < silence_) {
       ++each;
       continue;
     }
@@ -137,6 +149,7 @@ Task<Result<uint64_t>> ShardUploads::begin(chunk::ShardName name, chunk::StripeS
   auto upload =
       std::make_shared<Upload>(env_, name, placement, shape.cell_bytes, std::move(writer));
   upload->uploader = uploader;
+  upload->hear(env_.now());
   uploads_.emplace(number, upload);
   children_->spawn(work(std::move(upload)));
   co_return number;
@@ -177,7 +190,7 @@ Result<std::shared_ptr<ShardUploads::Upload>> ShardUploads::find(uint64_t upload
   if (found == uploads_.end())
     return fail(Code::kNotFound, "there is no upload {}: it was replaced, given up or forgotten",
                 upload);
-  found->second->last_heard = env_.now();
+  found->second->hear(env_.now());
   return found->second;
 }
 
@@ -214,7 +227,7 @@ Task<Result<void>> ShardUploads::write(uint64_t number, uint64_t offset,
   if (!upload->failure) CO_TRY_VOID(enqueue(*upload, offset, std::move(piece)));
   while (!upload->over && !upload->failure && upload->written < end)
     co_await upload->changed.wait();
-  upload->last_heard = env_.now();
+  upload->hear(env_.now());
   if (upload->failure) co_return fail(*upload->failure);
   if (upload->written < end) co_return fail(Code::kNotFound, "upload {} was given up", number);
   co_return Result<void>();
@@ -227,7 +240,7 @@ Task<Result<chunk::ShardFacts>> ShardUploads::finish(uint64_t number, chunk::Sha
     upload->changed.notify();
   }
   while (!upload->ended()) co_await upload->changed.wait();
-  upload->last_heard = env_.now();
+  upload->hear(env_.now());
   if (upload->finished) {
     constexpr size_t kLatestBlocks = 4;
     latest_blocks_.push_back(upload->name.block);

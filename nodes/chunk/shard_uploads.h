@@ -27,6 +27,7 @@
 #include "core/crypto/key.h"
 #include "core/env/task.h"
 #include "core/placement/reserve.h"
+#include "core/rpc/inflow.h"
 
 namespace dogfs {
 class Env;
@@ -42,6 +43,7 @@ struct Uploader {
   std::optional<crypto::Key> client{};  // of a user
   std::optional<uint64_t> bytes_max{};  // of the shard, if it took a capability
   placement::RoomUse room_use = placement::RoomUse::kNewData;
+  std::shared_ptr<const rpc::Inflow> inflow{};  // of the connection that began the upload
 };
 
 class ShardUploads {

@@ -64,7 +64,7 @@ Task<Attempt<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t 
 // When the file has changed, the read goes on in the bytes that it has now.
 Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode,
                                                               metadata::FileRange range) {
-  const Instant deadline = parts_.env.now() + parts_.options.timeout;
+  Instant deadline = parts_.env.now() + parts_.options.timeout;
   Committed out;
   BuffersSink sink(out.bytes);
   Places places = inode->open->places;
@@ -83,7 +83,10 @@ Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode
     range = {range.offset + delivered, range.length - delivered};
     out.file_length = std::max(places->plain_length(), out.bytes.empty() ? 0 : range.offset);
     if (got) co_return out;
-    if (delivered > 0) attempts = 0;
+    if (delivered > 0) {
+      attempts = 0;
+      deadline = parts_.env.now() + parts_.options.timeout;
+    }
     if (inode->open && inode->open->places == places) inode->open->places = nullptr;
     places = nullptr;
     const Error& error = got.error();

@@ -27,7 +27,7 @@ constexpr Duration kStragglerLimit =
 constexpr Duration kCatchUpLimit = waits::kProcedure;
 constexpr Duration kPause = 200ms;  // doubled each time: each try costs log entries
 constexpr Duration kSealPauseMax = 1s;
-constexpr Duration kSealTryLimit = 200ms;
+constexpr Duration kSealTryLimit = waits::kQuickHedge;
 constexpr Duration kCloseLimit = kReplicaLimit + 1s;  // for one server that seals for a user
 
 // Those of the block's servers that have left the cluster; none if the leader does not say soon.
@@ -251,7 +251,11 @@ Task<> AppendSealer::ask_all(Nursery& children, std::shared_ptr<Round> round) {
   for (const auto& replica : round->begun.block.shards) children.spawn(ask(round, replica));
   while (round->lengths.size() < round->quorum() && round->answers < all)
     co_await round->changed.wait();
-  const Instant until = parts_.env.now() + kStragglerLimit;
+  Duration farthest{};
+  for (const auto& replica : round->begun.block.shards)
+    if (const auto address = Address::parse(replica.address))
+      farthest = std::max(farthest, parts_.rpc.estimate(*address).round_trip_min);
+  const Instant until = parts_.env.now() + kStragglerLimit + farthest;
   while (round->answers < all && co_await round->changed.wait_until(until)) {
   }
 }

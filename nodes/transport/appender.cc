@@ -64,7 +64,7 @@ Error no_space(uint64_t primary_bytes, size_t others) {
 struct Appender::Attempt {
   const Buffer record;
   uint64_t request;
-  const Instant deadline;
+  Instant deadline;          // does not count the time in which the record crosses a congested link
   uint64_t first_tried = 0;  // ordinal of a block
   bool doubtful = false;     // some attempt may have stored it
   Error trouble{Code::kUnavailable, "the chunk server was busy"};  // that the last try had
@@ -417,10 +417,13 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
   request.set_first_tried(attempt.first_tried);
   request.set_capability(primary.capability);
   request.set_receipt_wanted(options_.anew);
-  const Duration left = attempt.deadline - parts_.env.now();
-  co_return co_await parts_.rpc.call<proto::AppendRecordReply>(
+  const Instant sent = parts_.env.now();
+  const Duration left = attempt.deadline - sent;
+  auto reply = co_await parts_.rpc.call<proto::AppendRecordReply>(
       *address, rpc::Method::kAppendRecord, std::move(request), std::min(kRecordLimit, left),
       attempt.record);
+  if (reply) attempt.deadline += std::max(sent, parts_.rpc.estimate(*address).delivered) - sent;
+  co_return reply;
 }
 
 // Opening the block again gives a new capability, if the user still has the right. A primary that

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <utility>
 
 #include "core/base/checksum_combine.h"
 #include "core/base/limits.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
+#include "core/rpc/client.h"
 #include "core/rpc/overload.h"
 #include "nodes/capability/capability.h"
 #include "nodes/transport/remote_rebuild.h"
@@ -73,6 +75,7 @@ Task<Result<BlockBytes>> BlockReader::read_part(ec::ByteRange range, Instant dea
                                                 uint64_t trace) {
   auto plain = co_await perform(range, {}, deadline, trace);
   if (plain || plain.error().is(Code::kInvalid)) co_return plain;
+  deadline = std::max(deadline, parts_.env.now() + parts_.limit / 2);
   auto rebuilt = co_await rebuild_remotely(parts_, block_, {range, deadline, trace, renewable_});
   if (!rebuilt) outdated_ = true;
   co_return rebuilt;
@@ -93,13 +96,25 @@ Result<ec::ReadPlan> BlockReader::plan_for(const Progress& progress,
 
 Task<Result<BlockBytes>> BlockReader::perform(ec::ByteRange range, std::vector<uint32_t> shards,
                                               Instant deadline, uint64_t trace) {
+  if (layout_.shape().k == 1 && block_.shards.size() > 1 && detours_.empty())
+    co_await order_by_distance();
+  ReadWindow::Slot slot(parts_.reads.window(),
+                        range.length * (shards.empty() ? 1 : layout_.shape().k));
+  if (slot.waits()) {
+    co_await slot.wait();
+    deadline = parts_.env.now() + parts_.limit;
+  }
   Progress progress(parts_.env, range, deadline, trace);
+  progress.slot = &slot;
   progress.shards = std::move(shards);
   auto gathered = co_await gather(progress);
+  for (const auto& [index, asked] : progress.under_way)
+    if (asked.budgeted) parts_.health.hedges().refund(asked.range.length);
   progress.under_way.clear();  // cancels what is still asked for
+  slot.release();
   if (gathered) co_return co_await assemble(*std::move(gathered), progress);
   const auto split = split_point(progress);
-  if (!split || data_only_ || progress.denial || parts_.env.now() >= deadline)
+  if (!split || data_only_ || progress.denial || parts_.env.now() >= progress.deadline)
     co_return fail(std::move(gathered).error());
   co_return co_await perform_in_parts(progress, *split);
 }
@@ -129,8 +144,8 @@ Task<Result<BlockBytes>> BlockReader::perform_in_parts(Progress& progress, uint6
   const ec::ByteRange range = progress.range;
   CO_TRY(bytes, co_await perform({range.offset, split - range.offset}, progress.shards,
                                  progress.deadline, progress.trace));
-  CO_TRY(rest, co_await perform({split, range.end() - split}, progress.shards, progress.deadline,
-                                progress.trace));
+  CO_TRY(rest, co_await perform({split, range.end() - split}, progress.shards,
+                                parts_.env.now() + parts_.limit, progress.trace));
   bytes.rebuilt_bytes += rest.rebuilt_bytes;
   if (progress.shards.empty())
     bytes.pieces.insert(bytes.pieces.end(), rest.pieces.begin(), rest.pieces.end());
@@ -142,6 +157,7 @@ Task<Result<BlockBytes>> BlockReader::perform_in_parts(Progress& progress, uint6
 // Until there is enough of the shards, or none left to ask.
 Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
   for (;;) {
+    note_progress(progress);
     collect(progress);
     if (auto plan = complete(progress)) co_return *std::move(plan);
     const bool in_time = parts_.env.now() < progress.deadline;
@@ -157,13 +173,14 @@ Task<Result<ec::ReadPlan>> BlockReader::gather(Progress& progress) {
       }
     }
     if (!progress.under_way.empty()) {
-      co_await progress.changed.wait_until(std::min(next_late(progress), progress.deadline));
+      co_await progress.changed.wait_until(next_late(progress));
       continue;
     }
     if (progress.denial) co_return fail(*progress.denial);
     if (data_only_ || is_hopeless(progress) || split_point(progress) ||
         parts_.env.now() + kRetryPause >= progress.deadline)
       co_return fail(too_few(progress));
+    progress.slot->release();
     // All that are left could not be read just now: ask them again.
     const Duration backoff = std::exchange(progress.overloaded, false)
                                  ? rpc::overload_backoff(parts_.env.random(), ++progress.backoffs)
@@ -227,12 +244,17 @@ void BlockReader::begin_read(Progress& progress, uint32_t index, ec::ByteRange r
                               .range = range,
                               .checksum = block_.log ? std::nullopt : std::optional(place.checksum),
                               .trace = progress.trace,
-                              .deadline = progress.deadline,
+                              .limit = parts_.limit,
                               .capability = place.capability,
                               .checksum_hidden = place.checksum_hidden};
   auto read =
       std::make_unique<ShardReads::Read>(parts_.reads, std::move(request), progress.changed);
-  progress.under_way.emplace(index, Progress::UnderWay{range, parts_.env.now(), std::move(read)});
+  const Instant now = parts_.env.now();
+  progress.under_way.emplace(
+      index, Progress::UnderWay{.range = range,
+                                .begun = now,
+                                .read = std::move(read),
+                                .next_look = now + parts_.health.hedge_after(parts_.hedge)});
 }
 
 // Takes the outcomes that have come.
@@ -240,10 +262,16 @@ void BlockReader::collect(Progress& progress) {
   progress.changed.reset();
   for (auto each = progress.under_way.begin(); each != progress.under_way.end();) {
     auto& [index, asked] = *each;
-    auto bytes = asked.read->outcome();
+    auto bytes = asked.read->outcome(progress.deadline);
     if (bytes && *bytes) {
       parts_.health.answered(shard(index)->node);
       parts_.health.took(parts_.env.now() - asked.begun);
+      parts_.health.hedges().earn(asked.range.length);
+      if (asked.range.length > limits::kSharedReadBytesMax) {
+        const rpc::LinkEstimate link = parts_.reads.rpc().estimate(asked.read->server());
+        parts_.reads.window().delivered(asked.range.length,
+                                        link.local ? Duration() : link.round_trip_min);
+      }
       fetched(progress, index, asked.range, std::move(**bytes));
     } else if (bytes) {
       failed(progress, *shard(index), bytes->error());
@@ -274,6 +302,10 @@ std::vector<uint32_t> BlockReader::candidates(const Progress& progress) const {
     else
       (shard.slow && !known && !data_only_ ? slow : sound).push_back(shard.index);
   }
+  if (!detours_.empty())
+    std::ranges::sort(sound, {}, [&](uint32_t index) {
+      return std::tuple(!progress.under_way.contains(index), detours_.at(index), shard(index));
+    });
   doubtful.insert(doubtful.begin(), slow.begin(), slow.end());
   while (sound.size() < layout_.shape().k && !doubtful.empty()) {
     sound.push_back(doubtful.front());
@@ -306,27 +338,6 @@ const ec::ShardRead* BlockReader::first_short(const ec::ReadPlan& plan, const Pr
   return nullptr;
 }
 
-void BlockReader::mark_late(Progress& progress) {
-  const Instant now = parts_.env.now();
-  const Duration usual = parts_.health.hedge_after(parts_.hedge);
-  for (auto& [index, asked] : progress.under_way) {
-    if (asked.late || now - asked.begun < usual) continue;
-    asked.late = progress.troubled = true;
-    parts_.health.was_slow(shard(index)->node, now);
-    parts_.env.log().info("shard {} of block {} at {} is late", index, block_.block,
-                          server_name(*shard(index)));
-  }
-}
-
-// When the next of those under way will be late.
-Instant BlockReader::next_late(const Progress& progress) const {
-  const Duration usual = parts_.health.hedge_after(parts_.hedge);
-  Instant next = kNever;
-  for (const auto& [index, asked] : progress.under_way)
-    if (!asked.late) next = std::min(next, asked.begun + usual);
-  return next;
-}
-
 void BlockReader::fetched(Progress& progress, uint32_t index, ec::ByteRange range, Buffer bytes) {
   missing_.erase(index);
   unreadable_.erase(index);
@@ -343,6 +354,7 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
                          const Error& error) {
   parts_.env.log().info("shard {} of block {} at {}: {}", shard.index, block_.block,
                         server_name(shard), error);
+  ++progress.failures;
   progress.troubled = true;
   if (error.is(Code::kNotFound)) {
     progress.missing.insert(shard.index);
@@ -364,6 +376,7 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
     progress.overloaded = true;
   } else if (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) {
     progress.failed.insert(shard.index);
+    progress.unreachable = error.message;
     parts_.health.failed(shard.node, parts_.env.now());
   } else {
     damaged_.insert(shard.index);
@@ -450,6 +463,13 @@ Error BlockReader::too_few(const Progress& progress) const {
                               server_name(shard), shard.address);
   }
   const bool for_good = layout_.shape().shard_count() - lost < k;
+  if (!for_good && !progress.unreachable.empty()) {
+    troubles += "; the last error: " + progress.unreachable;
+    if (readable == 0 && lost == 0 && std::ranges::none_of(block_.shards, is_silent))
+      troubles +=
+          "; the cluster counted these servers as live, so check this machine's link and firewall, "
+          "too";
+  }
   if (progress.overloaded) troubles += "; " + rpc::overload_refusal().message;
   return {for_good ? Code::kCorrupt : Code::kUnavailable,
           fmt::format("block {} {}: {} of its {} shards can be, {} are needed{}", block_.block,

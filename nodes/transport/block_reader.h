@@ -27,6 +27,7 @@
 #include "core/env/event.h"
 #include "core/env/task.h"
 #include "core/namespace/api/queries.h"
+#include "core/rpc/link_estimate.h"
 #include "nodes/transport/shard_reads.h"
 
 namespace dogfs::nodes {
@@ -45,7 +46,7 @@ class BlockReader {
     ShardReads& reads;
     ServerHealth& health;
     Duration hedge;  // a shard that takes longer, or than usual, is asked for elsewhere, too
-    Duration limit;  // for one read
+    Duration limit;  // of silence, for one read
   };
   // kCorrupt, kInvalid: a location that cannot be.
   static Result<std::shared_ptr<BlockReader>> create(const Parts& parts,
@@ -53,9 +54,9 @@ class BlockReader {
                                                      uint32_t cell_bytes);
 
   // The bytes of a range within the block. kUnavailable when too few shards can be read now;
-  // kCorrupt when too few are left that ever can be. Both name the servers of the others. Within
-  // Parts::limit. kDenied: the capabilities of this location were refused. `trace`: the id of a
-  // request, which chunk servers log; 0: none.
+  // kCorrupt when too few are left that ever can be. Both name the servers of the others. After
+  // Parts::limit without progress. kDenied: the capabilities of this location were refused.
+  // `trace`: the id of a request, which chunk servers log; 0: none.
   Task<Result<BlockBytes>> read(ec::ByteRange range, uint64_t trace = 0);
   // The same range of each of these shards, decoded from any k. Errors as read().
   Task<Result<std::vector<Buffer>>> decode_shards(std::vector<uint32_t> shards,
@@ -71,6 +72,8 @@ class BlockReader {
   bool misplaced() const;
   // Some shard failed, or is avoided because the leader doubted its server.
   bool troubled() const;
+  // Replies from one of its servers are filling the link.
+  bool is_congested() const;
 
  private:
   // What one read has asked for and got so far.
@@ -79,13 +82,17 @@ class BlockReader {
       ec::ByteRange range;
       Instant begun;
       std::unique_ptr<ShardReads::Read> read;
-      bool late = false;  // others are asked, too; its answer is still welcome
+      bool late = false;       // others are asked, too; its answer is still welcome
+      Instant next_look = {};  // at whether it is late
+      bool budgeted = false;   // its hedge was paid from the HedgeBudget
     };
     Progress(Env& env, ec::ByteRange wanted, Instant limit, uint64_t request)
         : range(wanted), deadline(limit), trace(request), changed(env) {}
     const ec::ByteRange range;
     std::vector<uint32_t> shards;  // whose range it is; none: the block's
-    const Instant deadline;
+    Instant deadline;              // moves while bytes arrive
+    ReadWindow::Slot* slot = nullptr;
+    size_t failures = 0;
     const uint64_t trace;
     Event changed;
     std::optional<ec::ReadPlan> plan;  // that was asked for last
@@ -99,6 +106,7 @@ class BlockReader {
     std::set<uint32_t> damaged;     // somewhere in what was asked of them
     std::set<uint32_t> unreadable;  // likewise: their disks gave an error
     std::set<uint32_t> denied;      // their servers refused the capability
+    std::string unreachable;        // why the last server could not be reached
     std::optional<Error> denial;    // the last such refusal, while it may be mended
   };
 
@@ -118,6 +126,11 @@ class BlockReader {
   std::vector<uint32_t> candidates(const Progress& progress) const;
   std::optional<ec::ReadPlan> complete(Progress& progress) const;
   static const ec::ShardRead* first_short(const ec::ReadPlan& plan, const Progress& progress);
+  void note_progress(Progress& progress) const;
+  Task<> order_by_distance();
+  rpc::LinkEstimate link_to(const metadata::LocatedShard& shard) const;
+  uint64_t rate_of_others(uint32_t index) const;
+  bool is_late(uint32_t index, Progress::UnderWay& asked);
   void mark_late(Progress& progress);
   Instant next_late(const Progress& progress) const;
   void fetched(Progress& progress, uint32_t index, ec::ByteRange range, Buffer bytes);
@@ -139,8 +152,10 @@ class BlockReader {
   bool renewable_;         // the leader may have other capabilities than these
   bool outdated_ = false;  // a capability was refused, or a server failed to rebuild
   std::shared_ptr<const ec::Codec> codec_;  // made for the first read that has to decode
-  std::set<uint32_t> missing_;              // when they were asked last: they are asked last
-  std::set<uint32_t> damaged_;              // somewhere: they are asked last
+  // Of replicas, by shard, once they were measured: zero for the nearest replicas.
+  std::map<uint32_t, Duration> detours_;
+  std::set<uint32_t> missing_;     // when they were asked last: they are asked last
+  std::set<uint32_t> damaged_;     // somewhere: they are asked last
   std::set<uint32_t> unreadable_;  // their disks could not read them when they were asked last
 };
 

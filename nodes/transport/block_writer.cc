@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
+#include "nodes/transport/links/link_rules.h"
 #include "nodes/transport/server_name.h"
 
 namespace dogfs::nodes {
@@ -85,8 +86,47 @@ Task<> BlockWriter::send_all(Nursery& children) {
 
 void BlockWriter::give_up_silent() {
   for (const auto& sender : senders_)
-    if (env_.now() - sender->last_progress() >= lag_)
+    if (env_.now() - silent_since(*sender) >= lag_)
       sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
+}
+
+// Without the pauses that its link explains; so it may lie ahead.
+Instant BlockWriter::silent_since(const ShardSender& sender) const {
+  const rpc::LinkEstimate link = sender.link();
+  return sender.moved() + (link.delivered > begun_ ? congestion_allowance(link, link.send_rate)
+                                                   : 2 * link.round_trip_min);
+}
+
+// Until then the network explains why this sender is behind. If half of the others are congested
+// at a similar rate, they share this client's link, and only `patience` of silence counts.
+Instant BlockWriter::excused_until(const ShardSender& sender, Duration patience) const {
+  const rpc::LinkEstimate link = sender.link();
+  const uint64_t rate = shared_rate(sender);
+  if (rate == 0) return sender.last_progress() + distance_allowance(link);
+  return sender.moved() + std::min(patience, sender.patience()) + congestion_allowance(link, rate);
+}
+
+// The usual rate of the others if this sender shares a full link with them; otherwise 0.
+uint64_t BlockWriter::shared_rate(const ShardSender& sender) const {
+  std::vector<uint64_t> congested;
+  size_t others = 0;
+  for (const auto& other : senders_) {
+    if (other.get() == &sender || other->state() == ShardSender::State::kGivenUp) continue;
+    ++others;
+    if (const auto link = other->link(); link.delivered > begun_ && !link.local)
+      congested.push_back(link.send_rate);
+  }
+  if (congested.size() < half_of(others + 1)) return 0;
+  const uint64_t usual = median_rate(std::move(congested));
+  return is_far_slower(sender.link().send_rate, usual) ? 0 : usual;
+}
+
+Instant BlockWriter::all_excused_until(Duration patience) const {
+  Instant until = Instant::min();
+  for (const auto& sender : senders_)
+    if (sender->state() == ShardSender::State::kSending)
+      until = std::max(until, excused_until(*sender, patience));
+  return until;
 }
 
 void BlockWriter::stop() { stopped_.set(); }
@@ -164,7 +204,7 @@ Task<Result<void>> BlockWriter::wait_for_room() {
     if (std::ranges::none_of(senders_, full)) co_return Result<void>();
     co_await changed_.wait_for(std::min(shortest_patience(), kLateWithoutRoom) / 4);
     if (move_) co_await move_late(laggards(since, kLateWithoutRoom));
-    if (env_.now() >= std::max(since + lag_, stand_in_due()))
+    if (env_.now() >= since + lag_ && env_.now() >= stand_in_due())
       for (const auto& sender : senders_)
         if (full(sender)) sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
     give_up_laggards(since);
@@ -189,7 +229,8 @@ std::vector<ShardSender*> BlockWriter::laggards(Instant since, Duration patience
     if (sender->state() == ShardSender::State::kGivenUp) continue;
     const Duration silence = env_.now() - std::max(since, sender->last_progress());
     if (sender->queued_bytes() >= format_.queue_bytes &&
-        silence >= std::min(patience, sender->patience()))
+        silence >= std::min(patience, sender->patience()) &&
+        env_.now() >= excused_until(*sender, std::max(patience, waits::kAnswer)))
       found.push_back(sender.get());
     else
       ++others;
@@ -241,7 +282,9 @@ Task<Result<metadata::CommittedBlock>> BlockWriter::settle() {
   for (;;) {
     if (!check_enough()) CO_TRY_VOID(co_await move_failed());
     if (count(ShardSender::State::kSending) == 0) break;
-    const Instant until = move_ ? late_at() : waited_for_until();
+    Instant until = move_ ? late_at() : waited_for_until();
+    if (env_.now() >= until && !MUTANT("M17"))
+      until = all_excused_until(move_ ? waits::kAnswer : lag_);
     if (env_.now() < until) {
       co_await changed_.wait_until(std::min(until, env_.now() + lag_));
       continue;
@@ -263,7 +306,8 @@ void BlockWriter::report_late_shards() {
   if (half == kNever) return;
   for (const auto& sender : senders_)
     if (sender->state() == ShardSender::State::kDurable &&
-        sender->durable_at() > half + (half - ended_at_) + kReportedMargin)
+        sender->durable_at() > half + (half - ended_at_) + kReportedMargin &&
+        shared_rate(*sender) == 0)
       sender->report_late();
 }
 
@@ -275,7 +319,7 @@ Instant BlockWriter::stand_in_due() const {
   Instant progress = Instant::min();
   for (const auto& sender : senders_) {
     if (sender->state() == ShardSender::State::kGivenUp) continue;
-    progress = std::max(progress, sender->last_progress());
+    progress = std::max(progress, silent_since(*sender));
     const bool has_room = !ended_ && sender->queued_bytes() < format_.queue_bytes;
     if (has_room || sender->state() == ShardSender::State::kDurable) ++others;
   }

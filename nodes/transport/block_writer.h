@@ -6,6 +6,7 @@
 // It aims at full width. A server that fails, or holds the others up for `lag`, is given up as long
 // as min_shards are left; with fewer, the block has failed and must be placed anew. Long before
 // `lag`, the owner may move the shards of late servers to spares (on_late).
+// A link that is long, or narrow for most servers, makes no server late while its bytes move.
 
 #include <functional>
 #include <memory>
@@ -96,6 +97,10 @@ class BlockWriter {
   void push(Encoded encoded);
   Task<Result<void>> wait_for_room();
   Duration shortest_patience() const;
+  Instant silent_since(const ShardSender& sender) const;
+  Instant excused_until(const ShardSender& sender, Duration patience) const;
+  uint64_t shared_rate(const ShardSender& sender) const;
+  Instant all_excused_until(Duration patience) const;
   void give_up_laggards(Instant since);
   std::vector<ShardSender*> laggards(Instant since, Duration patience) const;
   Task<> move_late(std::vector<ShardSender*> late);
@@ -118,6 +123,7 @@ class BlockWriter {
   Event stopped_;
   std::vector<std::unique_ptr<ShardSender>> senders_;  // of the shards that were placed
   uint64_t written_ = 0;                               // bytes of the block
+  const Instant begun_ = env_.now();
   Instant ended_at_;
   bool ended_ = false;
   MoveShards move_;  // empty once it was called

@@ -35,10 +35,12 @@ class RemoteRebuild {
 
   Task<Result<BlockBytes>> run() {
     choose_servers();
-    while (parts_.env.now() < deadline_) {
+    for (;;) {
       if (auto outcome = collect()) co_return *std::move(outcome);
+      const Instant until = follow_progress();
+      if (parts_.env.now() >= until) co_return fail(failure_);
       const bool due = asked_.empty() || parts_.env.now() >= next_due_;
-      if (due && !unasked_.empty()) {
+      if (due && !unasked_.empty() && parts_.env.now() < deadline_) {
         ask_next();
       } else if (due && denial_) {
         co_return fail(*denial_);
@@ -46,10 +48,9 @@ class RemoteRebuild {
         co_await parts_.env.sleep(kRoundPause);
         choose_servers();
       } else {
-        co_await changed_.wait_until(due ? deadline_ : std::min(next_due_, deadline_));
+        co_await changed_.wait_until(due ? until : std::min(next_due_, until));
       }
     }
-    co_return fail(failure_);
   }
 
  private:
@@ -57,6 +58,19 @@ class RemoteRebuild {
     const metadata::LocatedShard* shard;
     std::unique_ptr<rpc::PendingCall> call;
   };
+
+  // While a call moves, no other server is asked. Gives the time at which the rebuild fails.
+  Instant follow_progress() {
+    Instant until = deadline_;
+    for (const Asked& asked : asked_) {
+      const Instant progressed = asked.call->progressed();
+      if (progressed == Instant::min()) continue;
+      until = std::max(until, asked.call->due());
+      if (asked.call->overtaken_by() < parts_.hedge)
+        next_due_ = std::max(next_due_, progressed + parts_.hedge);
+    }
+    return until;
+  }
 
   void choose_servers() {
     for (const metadata::LocatedShard& shard : block_.shards) {
@@ -145,6 +159,7 @@ Task<Result<BlockBytes>> rebuild_remotely(BlockReader::Parts parts, metadata::Lo
     request.set_length(std::min<uint64_t>(limits::kShardReadBytesMax, range.end() - at));
     RemoteRebuild rebuild(parts, block, request, read);
     CO_TRY(bytes, co_await rebuild.run());
+    read.deadline = parts.env.now() + parts.limit;
     out.pieces.push_back(std::move(bytes.pieces.front()));
     out.rebuilt_bytes += bytes.rebuilt_bytes;
   }

@@ -12,6 +12,7 @@
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
+#include "nodes/transport/links/hedge_budget.h"
 
 namespace dogfs::nodes {
 
@@ -59,6 +60,12 @@ class ServerHealth {
     return doubtful(server, now) || recent(slow_, server, now);
   }
 
+  // When this client first tried to measure its distance from the server; `now` if it never has.
+  Instant first_probed(NodeId server, Instant now) {
+    return probed_.try_emplace(server, now).first->second;
+  }
+  HedgeBudget& hedges() { return hedges_; }
+
   // A read was answered after so long.
   void took(Duration latency);
   // A read that takes longer is out of the ordinary: twice what one in twenty exceeded lately, not
@@ -85,6 +92,8 @@ class ServerHealth {
   std::map<NodeId, Instant> laggards_;
   std::map<NodeId, Instant> stalls_;
   std::map<NodeId, Instant> missed_;
+  std::map<NodeId, Instant> probed_;
+  HedgeBudget hedges_;
   std::array<Duration, kRemembered> latencies_{};  // a ring
   size_t seen_ = 0;
   Duration exceeded_by_few_{};  // by one in twenty of latencies_, from time to time

@@ -81,6 +81,9 @@ struct ShardReads::Frame {
   bool mismatched = false;
 };
 
+ShardReads::ShardReads(Env& env, rpc::Client& rpc)
+    : env_(env), rpc_(rpc), window_(env, rpc.own_link()) {}
+
 ShardReads::Read::Read(ShardReads& reads, Request request, Event& changed)
     : reads_(reads), request_(std::move(request)), changed_(changed), begun_(reads.env_.now()) {
   reads_.unsent_.push_back(this);
@@ -98,7 +101,17 @@ void ShardReads::Read::leave_frame() {
   frame_.reset();
 }
 
-std::optional<Result<Buffer>> ShardReads::Read::outcome() {
+const rpc::PendingCall* ShardReads::Read::call() const {
+  return frame_ ? frame_->call.get() : nullptr;
+}
+
+Instant ShardReads::Read::due(Instant deadline) const {
+  const rpc::PendingCall* const sent = call();
+  if (sent == nullptr) return deadline;
+  return sent->progressed() == Instant::min() ? std::min(sent->due(), deadline) : sent->due();
+}
+
+std::optional<Result<Buffer>> ShardReads::Read::outcome(Instant deadline) {
   const Instant now = reads_.env_.now();
   while (frame_) {
     Frame& frame = *frame_;
@@ -113,7 +126,7 @@ std::optional<Result<Buffer>> ShardReads::Read::outcome() {
     leave_frame();
     reads_.send_frame({this});
   }
-  if (now < request_.deadline) return std::nullopt;
+  if (now < due(deadline)) return std::nullopt;
   if (frame_ && frame_->members.size() == 1) return fail(frame_->call->give_up(now - begun_));
   return fail(Code::kUnknown, "{} did not answer in time", request_.server.to_string());
 }
@@ -137,10 +150,10 @@ Task<> ShardReads::send() {
 void ShardReads::send_frame(std::vector<Read*> members) {
   const auto frame = std::make_shared<Frame>();
   proto::ShardReadRequest message;
-  Instant deadline = env_.now();
+  Duration limit{};
   for (Read* read : members) {
     encode_read(read->request_, frame->members.empty() ? message : *message.add_more());
-    deadline = std::max(deadline, read->request_.deadline);
+    limit = std::max(limit, read->request_.limit);
     read->frame_ = frame;
     read->place_ = frame->members.size();
     frame->members.push_back({&read->changed_, read->request_.range.length, std::nullopt});
@@ -150,7 +163,7 @@ void ShardReads::send_frame(std::vector<Read*> members) {
   shared_ += members.size() - 1;
   auto call =
       rpc_.start(members.front()->request_.server, rpc::Method::kShardRead, rpc::serialize(message),
-                 std::min<Duration>(deadline - env_.now(), limits::kCallDeadlineMax),
+                 std::min<Duration>(limit, limits::kCallDeadlineMax),
                  [woken = frame.get()] { woken->wake(); });
   if (call) {
     frame->call = *std::move(call);

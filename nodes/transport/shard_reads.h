@@ -17,10 +17,12 @@
 #include "core/chunk/shard_file.h"
 #include "core/env/event.h"
 #include "core/env/network.h"
+#include "nodes/transport/links/read_window.h"
 
 namespace dogfs::rpc {
 class Client;
-}
+class PendingCall;
+}  // namespace dogfs::rpc
 
 namespace dogfs::nodes {
 
@@ -34,7 +36,7 @@ class ShardReads {
     ec::ByteRange range;
     std::optional<uint32_t> checksum;  // of the whole shard; append logs have none
     uint64_t trace = 0;
-    Instant deadline;
+    Duration limit;  // of silence
     std::string capability{};
     bool checksum_hidden = false;
   };
@@ -49,8 +51,13 @@ class ShardReads {
     Read& operator=(const Read&) = delete;
 
     // Exactly the bytes of the range, or an error as of rpc::Client::call(); absent while the read
-    // is under way. From the deadline on there is always an outcome. Call it until it gives one.
-    std::optional<Result<Buffer>> outcome();
+    // is under way. From due() on there is always an outcome. Call it until it gives one.
+    std::optional<Result<Buffer>> outcome(Instant deadline);
+    // A read that has made no progress at all is given up at `deadline`, if that comes first.
+    Instant due(Instant deadline) const;
+    // Null before the read is sent, and after its answer.
+    const rpc::PendingCall* call() const;
+    const Address& server() const { return request_.server; }
 
    private:
     friend class ShardReads;
@@ -65,19 +72,21 @@ class ShardReads {
     bool mismatched_ = false;
   };
 
-  ShardReads(Env& env, rpc::Client& rpc) : env_(env), rpc_(rpc) {}
+  ShardReads(Env& env, rpc::Client& rpc);
 
   // Sends all reads that were begun. Before short reads go, the tasks that are ready get a turn.
   Task<> send();
   // Reads that went out in the frame of another read, so far.
   uint64_t shared() const { return shared_; }
   rpc::Client& rpc() const { return rpc_; }
+  ReadWindow& window() { return window_; }
 
  private:
   void send_frame(std::vector<Read*> members);
 
   Env& env_;
   rpc::Client& rpc_;
+  ReadWindow window_;
   std::vector<Read*> unsent_;
   uint64_t shared_ = 0;
 };

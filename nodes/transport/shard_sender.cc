@@ -12,7 +12,9 @@
 #include "core/proto/chunk.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/overload.h"
+#include "core/rpc/pending_call.h"
 #include "core/rpc/waits.h"
+#include "nodes/transport/links/link_rules.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/server_health.h"
 
@@ -21,7 +23,11 @@ namespace {
 
 // Small cells travel together, at the price of a copy; large ones as they are.
 constexpr size_t kPieceBytes = 256 * limits::kKiB;
+// In flight on a quick link. A long link gets more, and a narrow link what it moves in this time.
 constexpr size_t kWindowBytes = 2 * limits::kMiB;
+constexpr Duration kUploadWindowLasts = 500ms;
+// Of one call whose bytes were moving when its connection broke.
+constexpr int kResumptionsMax = 3;
 // Who pushes waits until less than half of this is queued (block_writer.cc), then pushes a batch.
 constexpr size_t kQueueBytesMax = 8 * limits::kMiB;
 constexpr Duration kCallLimit = waits::kShardWork;
@@ -99,6 +105,15 @@ void ShardSender::report_late() {
 Duration ShardSender::patience() const {
   const bool laggard = health_.laggard(target_.server, env_.now());
   return laggard ? std::min(patience_, kDoubtedPatience) : patience_;
+}
+
+rpc::LinkEstimate ShardSender::link() const { return rpc_.estimate(target_.address); }
+
+Instant ShardSender::moved() const {
+  Instant last = last_progress_;
+  for (const rpc::PendingCall* call : calls_)
+    if (call->overtaken_by() < patience_) last = std::max(last, call->progressed());
+  return last;
 }
 
 Task<> ShardSender::run() {
@@ -215,7 +230,7 @@ Task<Result<void>> ShardSender::write_all() {
 // order, so the window is a stretch of the shard.
 Task<> ShardSender::stream(Nursery& children) {
   while (!write_failure_) {
-    if (!cells_.empty() && (in_flight_ == 0 || in_flight_ + kPieceBytes <= kWindowBytes)) {
+    if (!cells_.empty() && has_room()) {
       chunk::CheckedBytes piece = next_piece();
       const uint64_t offset = sent_;
       sent_ += piece.bytes.size();
@@ -227,6 +242,19 @@ Task<> ShardSender::stream(Nursery& children) {
       co_await changed_.wait();
     }
   }
+}
+
+bool ShardSender::has_room() const {
+  const size_t piece = std::max(kPieceBytes, cells_.front().bytes.size());
+  if (in_flight_ <= piece) return true;
+  const rpc::LinkEstimate known = link();
+  uint64_t window = kWindowBytes;
+  if (known.send_rate != 0 && !known.local) {
+    const uint64_t on_the_way = bytes_within(4 * known.round_trip_min, known.send_rate);
+    window =
+        std::max(on_the_way, std::min(window, bytes_within(kUploadWindowLasts, known.send_rate)));
+  }
+  return in_flight_ + piece <= std::min<uint64_t>(window, limits::kUploadWindowBytes);
 }
 
 chunk::CheckedBytes ShardSender::next_piece() {
@@ -299,15 +327,34 @@ Task<> ShardSender::abort() {
                      kAbortLimit);
 }
 
+Task<Result<rpc::Reply>> ShardSender::call_once(rpc::Method method, Buffer message,
+                                                chunk::CheckedBytes bulk) {
+  Event done(env_);
+  CO_TRY(pending, rpc_.start(
+                      target_.address, method, std::move(message), kCallLimit,
+                      [&done] { done.set(); }, std::move(bulk.bytes), bulk.crc));
+  struct Leave {
+    ShardSender& sender;
+    const rpc::PendingCall* call;
+    ~Leave() { std::erase(sender.calls_, call); }
+  } const leave{*this, calls_.emplace_back(pending.get())};
+  while (!pending->outcome() && env_.now() < pending->due())
+    co_await done.wait_until(pending->due());
+  if (pending->outcome()) co_return std::move(*pending->outcome());
+  co_return fail(pending->give_up(kCallLimit));
+}
+
 Task<Result<rpc::Reply>> ShardSender::call(rpc::Method method, Buffer message,
                                            chunk::CheckedBytes bulk) {
   const Instant begun = env_.now();
-  for (int refusals = 0;;) {
-    auto reply =
-        co_await rpc_.call(target_.address, method, message, kCallLimit, bulk.bytes, bulk.crc);
+  for (int refusals = 0, resumptions = 0;;) {
+    auto reply = co_await call_once(method, message, bulk);
+    if (!reply && resumptions++ < kResumptionsMax)
+      last_progress_ = std::max(last_progress_, link().delivered);
     if (reply) last_progress_ = env_.now();
     // An overloaded server has not failed, and gets as long as a slow one would.
-    if (!reply && rpc::is_overload(reply.error()) && env_.now() - begun < kCallLimit) {
+    if (!reply && rpc::is_overload(reply.error()) &&
+        env_.now() - std::max(begun, last_progress_) < kCallLimit) {
       co_await env_.sleep(rpc::overload_backoff(env_.random(), ++refusals));
       continue;
     }

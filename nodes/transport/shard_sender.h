@@ -10,6 +10,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/buffer.h"
 #include "core/base/error.h"
@@ -19,6 +20,7 @@
 #include "core/env/network.h"
 #include "core/env/task.h"
 #include "core/placement/reserve.h"
+#include "core/rpc/link_estimate.h"
 #include "core/rpc/types.h"
 
 namespace dogfs {
@@ -29,7 +31,8 @@ class ShardEnd;
 }
 namespace dogfs::rpc {
 class Client;
-}
+class PendingCall;
+}  // namespace dogfs::rpc
 
 namespace dogfs::nodes {
 
@@ -81,8 +84,11 @@ class ShardSender {
   const Error& failure() const { return failure_; }  // when given up
   uint32_t index() const { return target_.shard.name.shard; }
   uint32_t checksum() const { return checksum_.value(); }
-  size_t queued_bytes() const { return queued_bytes_; }  // pushed and not answered
-  Instant last_progress() const { return last_progress_; }
+  size_t queued_bytes() const { return queued_bytes_; }     // pushed and not answered
+  Instant last_progress() const { return last_progress_; }  // its last answer, or its beginning
+  // The same, or when bytes of its calls last moved.
+  Instant moved() const;
+  rpc::LinkEstimate link() const;
   Instant durable_at() const { return durable_at_; }  // kNever until it is
   // How long it may hold the others up: not long when it failed before this block, or held up
   // another one shortly before.
@@ -100,6 +106,8 @@ class ShardSender {
   Task<Result<void>> finish();
   Task<> abort();
   chunk::CheckedBytes next_piece();
+  bool has_room() const;
+  Task<Result<rpc::Reply>> call_once(rpc::Method method, Buffer message, chunk::CheckedBytes bulk);
   Task<Result<rpc::Reply>> call(rpc::Method method, Buffer message, chunk::CheckedBytes bulk = {});
   template <class Request>
   Task<Result<rpc::Reply>> call_with_proof(rpc::Method method, Request request,
@@ -131,6 +139,7 @@ class ShardSender {
   std::optional<Error> write_failure_;
   std::optional<uint64_t> block_length_;  // once all cells were pushed
   Instant last_progress_;
+  std::vector<const rpc::PendingCall*> calls_;  // in flight
   Instant durable_at_ = kNever;
 };
 

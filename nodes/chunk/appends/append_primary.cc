@@ -12,6 +12,7 @@
 #include "core/trust/trust.h"
 #include "nodes/capability/receipt.h"
 #include "nodes/transport/append_replica.h"
+#include "nodes/transport/links/link_rules.h"
 #include "nodes/transport/open_commands.h"
 #include "nodes/transport/server_name.h"
 
@@ -111,6 +112,7 @@ struct AppendPrimary::Replica {
   metadata::PlacedShard shard;
   uint64_t stored = 0;  // entries
   Instant last_progress;
+  bool failing = false;  // its last call has failed
 };
 
 AppendPrimary::AppendPrimary(const Parts& parts, Place place)
@@ -338,6 +340,7 @@ Task<> AppendPrimary::feed(std::shared_ptr<Replica> replica) {
     const size_t count = entries.size();
     auto stored = co_await store(*replica, std::move(entries));
     if (closed_) co_return;  // what was under way is nobody's any more
+    replica->failing = !stored;
     if (stored) {
       replica->stored += count;
       replica->last_progress = parts_.env.now();
@@ -424,13 +427,31 @@ Task<Result<uint64_t>> AppendPrimary::committed_length(std::shared_ptr<AppendPri
   co_return self->committed_length_;
 }
 
+// Its entries are crossing a link that is not far slower than the links to the other replicas.
+bool AppendPrimary::keeps_pace(const Replica& replica) const {
+  if (replica.failing || replica.shard.node == parts_.node) return false;
+  rpc::LinkEstimate link;
+  std::vector<uint64_t> others;
+  for (const auto& each : replicas_) {
+    const auto address = Address::parse(each->shard.address);
+    if (!address || each->shard.node == parts_.node) continue;
+    if (each.get() == &replica)
+      link = parts_.rpc.estimate(*address);
+    else
+      others.push_back(parts_.rpc.estimate(*address).send_rate);
+  }
+  return std::max(link.delivered, link.connected) + kReplicaLag > parts_.env.now() &&
+         !is_far_slower(link.send_rate, median_rate(std::move(others)));
+}
+
 // Notes the replicas that lack an entry and have made no progress for too long. Returns the first.
 const AppendPrimary::Replica* AppendPrimary::note_laggards() {
   if (closed_) return nullptr;
   const Replica* first = nullptr;
   for (const auto& replica : replicas_) {
     const bool behind = replica->stored < first_entry_ + entries_.size();
-    if (!behind || parts_.env.now() - replica->last_progress < kReplicaLag) continue;
+    if (!behind || parts_.env.now() - replica->last_progress < kReplicaLag || keeps_pace(*replica))
+      continue;
     laggards_.push_back(replica->shard.node);
     if (first == nullptr) first = replica.get();
   }
@@ -444,7 +465,7 @@ Task<> AppendPrimary::watch() {
     if (const Replica* laggard = note_laggards())
       close(
           fmt::format("replica {} at {} lags", laggard->shard.index, server_name(laggard->shard)));
-    if (now - last_record_ >= parts_.idle) close("nobody appends");
+    if (now - last_record_ >= parts_.idle && entries_.empty()) close("nobody appends");
   }
 }
 

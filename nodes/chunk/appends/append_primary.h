@@ -106,6 +106,7 @@ class AppendPrimary {
   bool is_full(size_t record_bytes) const;
   void close(const std::string& why);
   const Replica* note_laggards();
+  bool keeps_pace(const Replica& replica) const;
   Task<> watch();
 
   const Parts parts_;

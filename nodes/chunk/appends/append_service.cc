@@ -28,6 +28,8 @@ AppendService::AppendService(const AppendPrimary::Parts& parts, AppendWorker& wo
 void AppendService::register_with(rpc::Server& server) {
   using rpc::Call;
   using rpc::Method;
+  for (const Method method : {Method::kAppendRecord, Method::kAppendCatchUp, Method::kAppendClose})
+    server.wait_for_transfers(method, parts_.rpc.own_link());
   server.handle_directly(Method::kAppendRecord, [this](Call call, rpc::Responder respond) {
     record(std::move(call), std::move(respond));
   });

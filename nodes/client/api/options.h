@@ -12,6 +12,7 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/env/network.h"
+#include "core/env/saved_members.h"
 #include "core/env/task.h"
 #include "core/namespace/api/queries.h"
 #include "core/placement/policy.h"
@@ -30,15 +31,16 @@ struct ClientOptions {
       waits::kOperation;  // the same, while all metadata servers refuse the connection
   // A put: bytes of blocks not yet committed, kept so that a block can be written again elsewhere.
   size_t write_memory = 72 * limits::kMiB;
-  Duration shard_lag =
-      waits::kShardLag;  // a server this far behind the others is given up for the block
+  // A server this far behind the others is given up for the block.
+  Duration shard_lag = waits::kShardLag;
   // A get: bytes asked for ahead of the sink; two pieces of 2 MiB, or of a stripe, in any case.
-  // With 4 MiB or more, a get that runs at 100 MiB/s has two pieces of up to 4 MiB.
+  // With 4 MiB or more, a get that runs at 100 MiB/s has two pieces of up to 4 MiB. A long, fast
+  // link gets up to eight times as much.
   size_t read_ahead = 4 * limits::kMiB;
   // A shard that has not come after this, or as soon as reads usually do, is asked for elsewhere.
   Duration read_hedge = waits::kHedge;
-  Duration read_limit =
-      waits::kShardRead;  // for any part of a block; once more when it was moved meanwhile
+  // Of silence, for any part of a block; once more when the part was moved meanwhile.
+  Duration read_limit = waits::kShardRead;
   Duration append_limit = waits::kShardWork;  // for one record, all attempts together
   bool pack = true;                           // PutOptions::pack counts
   // Any metadata server answers what is asked, as far as it has come: reads go on without a leader,
@@ -53,6 +55,7 @@ struct ClientOptions {
   uint32_t copy_step_blocks = 0;
   // Not 0: as Client::at_snapshot().
   uint64_t snapshot = 0;
+  SavedMembers saved = {};  // of earlier runs, for when `metadata` is out of date
 };
 
 // `position` in results: the log index at which the answer holds. Of two operations the one with

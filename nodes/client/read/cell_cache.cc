@@ -5,6 +5,7 @@
 
 #include "core/base/digest.h"
 #include "core/base/limits.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -15,9 +16,9 @@ constexpr uint64_t kStretchOverheadBytes = 512;
 // Bytes that were fetched ahead wait so long for their reader before others may take their room.
 // So too many streams lose their readahead, and do not fetch everything twice.
 constexpr Duration kAheadKeptFor = 1s;
-// A guess that takes longer is in trouble, and its failure would come on top of the read's own
-// limit.
-constexpr Duration kGuessAwaitedFor = 1s;
+// A guess that takes longer on an idle link is in trouble, and its failure would come on top of the
+// read's own limit.
+constexpr Duration kGuessAwaitedFor = waits::kHedge;
 
 bool same_block(const CellCache::Key& a, const CellCache::Key& b) {
   return a.block == b.block && a.generation == b.generation;
@@ -53,9 +54,9 @@ Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
   while (!wanted.range.empty()) {
     const auto stretch = find(wanted.key);
     if (!stretch) break;
-    if (!stretch->done.is_set() &&
-        !co_await stretch->done.wait_until(awaited_until(*stretch, wanted)))
-      break;
+    while (!stretch->done.is_set() && env_.now() < awaited_until(*stretch, wanted))
+      co_await stretch->done.wait_until(awaited_until(*stretch, wanted));
+    if (!stretch->done.is_set()) break;
     take(*stretch, wanted, out);
   }
   if (wanted.range.empty()) co_return out;
@@ -74,9 +75,15 @@ Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
 }
 
 // A fetch from other servers than the reader knows now may be waiting for servers that are gone.
-Instant CellCache::awaited_until(const Stretch& stretch, const Wanted& wanted) {
-  if (stretch.reader->block().shards != wanted.reader->block().shards) return {};
-  return stretch.guessed ? *stretch.fetched_ahead + kGuessAwaitedFor : kNever;
+Instant CellCache::awaited_until(const Stretch& stretch, const Wanted& wanted) const {
+  if (stretch.reader->block().shards != wanted.reader->block().shards &&
+      !stretch.reader->is_congested())
+    return Instant::min();
+  const Instant now = env_.now();
+  const Instant first_look = *stretch.fetched_ahead + kGuessAwaitedFor;
+  if (now < first_look) return first_look;
+  return !stretch.guessed || stretch.reader->is_congested() ? now + kGuessAwaitedFor
+                                                            : Instant::min();
 }
 
 // Moves the beginning of `wanted` to `out`. A stream does not come back for what it has read.

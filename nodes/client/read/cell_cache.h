@@ -67,7 +67,7 @@ class CellCache {
   class Fetching;
 
   std::shared_ptr<Stretch> find(const Key& key);
-  static Instant awaited_until(const Stretch& stretch, const Wanted& wanted);
+  Instant awaited_until(const Stretch& stretch, const Wanted& wanted) const;
   void take(Stretch& stretch, Wanted& wanted, BlockBytes& out);
   bool is_repeated(const Key& key, uint64_t length);
   std::shared_ptr<Stretch> insert(const Key& key, uint64_t length);

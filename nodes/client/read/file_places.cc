@@ -203,7 +203,7 @@ Task<Result<void>> FilePlaces::find_extent(uint64_t stored_offset) {
 Task<Result<void>> FilePlaces::find_piece(ec::ByteRange range) {
   metadata::LocateQuery query{
       .file = file_, .offset = range.offset, .reading = metadata::Reading::kPlain};
-  if (in_pieces_) query.length = std::max<uint64_t>(range.length, path_.options.read_ahead);
+  if (in_pieces_) query.length = std::max<uint64_t>(range.length, path_.bytes_ahead());
   CO_TRY(location, co_await ask(std::move(query)));
   if (location.contents != contents_) co_return fail(changed_meanwhile("changed"));
   learn_pieces(location);

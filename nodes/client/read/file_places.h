@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "nodes/client/read/file_piece.h"
@@ -41,6 +42,10 @@ class FilePlaces {
   const Buffer& head() const { return head_; }
   // The first answer did not name all blocks of the range.
   bool incomplete() const { return incomplete_; }
+  // True at most once for an offset, and only if places may be asked for up to the file's end.
+  bool take_turn_to_locate(uint64_t offset) {
+    return end_ == length_ && !gone_ && std::exchange(located_ahead_, offset) != offset;
+  }
   // Its last block may still be open for appends.
   bool ends_open() const;
   // The leader said that the file was removed or replaced.
@@ -92,6 +97,7 @@ class FilePlaces {
   const uint64_t contents_;  // names the bytes of this version; 0: the leader does not say
   Buffer head_;
   const bool incomplete_;
+  uint64_t located_ahead_ = 0;
   const bool in_pieces_;  // it was written in place
   const uint64_t length_;
   const uint64_t plain_length_;

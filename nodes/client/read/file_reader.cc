@@ -17,7 +17,7 @@ namespace {
 constexpr uint64_t kPartBytes = 2 * limits::kMiB;
 static_assert(kPartBytes <= limits::kShardReadBytesMax, "a replica is read in such parts");
 // A fast read is bound by the cost of its requests, and halves their number. On a slow link longer
-// parts would run into ClientOptions::read_limit, and for a slow sink they would only hold memory.
+// parts would delay the first byte, and for a slow sink they would only hold memory.
 constexpr uint64_t kFastPartBytes = 2 * kPartBytes;
 constexpr uint64_t kFastShardBytesMax = limits::kMiB;  // a server reads no more without a thread
 constexpr size_t kPartsAheadMax = 64;
@@ -72,6 +72,14 @@ Task<> refresh(std::shared_ptr<FilePlaces> places, FilePlaces::Spot spot) {
   (void)co_await places->relocate(std::move(spot));
 }
 
+// After an error the read that needs the places asks again.
+Task<> locate_piece(std::shared_ptr<FilePlaces> places, ec::ByteRange plain) {
+  (void)co_await places->find_piece(plain);
+}
+Task<> locate_extent(std::shared_ptr<FilePlaces> places, uint64_t offset) {
+  (void)co_await places->find_extent(offset);
+}
+
 ec::ByteRange range_behind(ec::ByteRange range, uint64_t bytes) {
   bytes = std::min(bytes, range.length);
   return {range.offset + bytes, range.length - bytes};
@@ -104,7 +112,7 @@ Task<Result<GetResult>> FileReader::read() {
   if (rest_.empty()) co_return result_;
   // A series chooses by itself how much to fetch.
   if (rest_.length <= kPartBytes && rest_.end() < places_->plain_length() && !series_.reached)
-    fetch_ahead(path_.readahead.after(places_->file().file, rest_));
+    follow_stream();
   Walk walk{rest_};
   const bool needs_pin = options_.hold && !(next_part(walk) && walk.ended());
   co_await (needs_pin ? copy_pinned() : copy());
@@ -145,6 +153,40 @@ Result<CellCache::Wanted> FileReader::wanted(const Part& part) const {
   // Planted bug M197: the cache knows bytes by their file and not by their block.
   if (MUTANT("M197")) key = {BlockId(places_->file().file.value), {}, part.stored.offset};
   return CellCache::Wanted{key, std::move(reader), {offset, part.stored.length}, options_.trace};
+}
+
+// A stream's window is refilled when half of it was read, so a long link needs twice the bytes.
+void FileReader::follow_stream() {
+  const ClientOptions& settings = path_.options;
+  const uint64_t window = std::max<uint64_t>(
+      settings.read_ahead,
+      std::min<uint64_t>(2 * path_.bytes_ahead() - settings.read_ahead, settings.cache_bytes / 2));
+  path_.readahead.set_window_max(window);
+  const ec::ByteRange ahead = path_.readahead.after(places_->file().file, rest_);
+  if (ahead.empty()) return;
+  fetch_ahead(ahead);
+  if (path_.shards.window().round_trip() > Duration())
+    locate_ahead({ahead.offset, 4 * ahead.length});
+}
+
+// Asks for the first unknown places in this range, so that readahead does not stop there.
+void FileReader::locate_ahead(ec::ByteRange range) {
+  const uint64_t length = places_->plain_length();
+  Walk walk{range_behind({0, std::min(range.end(), length)}, range.offset)};
+  while (next_part(walk)) {
+  }
+  const uint64_t offset = walk.stored.empty() ? walk.plain.offset : walk.stored.offset;
+  if (walk.ended() || !places_->take_turn_to_locate(offset)) return;
+  path_.in_background(walk.stored.empty() ? locate_piece(places_, {offset, range.length})
+                                          : locate_extent(places_, offset));
+}
+
+// The bytes that may be ahead of the sink from now on.
+uint64_t FileReader::widened(uint64_t window) {
+  const uint64_t wanted = path_.bytes_ahead();
+  if (series_.sink == nullptr) return wanted;
+  return wanted >= window + kPartBytes && series_.sink->lend_memory(wanted - window) ? wanted
+                                                                                     : window;
 }
 
 // Only where the places are known. A frame that begins before the range was asked for already.
@@ -191,17 +233,19 @@ Task<> FileReader::copy() {
 Task<> FileReader::copy_ahead(Nursery& children) {
   std::deque<std::shared_ptr<PartAhead>> ahead;  // asked for and not delivered
   uint64_t bytes_ahead = 0;
+  uint64_t window = widened(path_.options.read_ahead);
   // A series has reserved its memory.
   const bool may_widen = &series_ == &own_series_ && path_.options.read_ahead >= kFastPartBytes;
   ReadSpeed speed(path_.env.now());
   for (Walk walk{rest_}; outcome_ && !(walk.ended() && ahead.empty());) {
     if (walk.ended() || ahead.size() == kPartsAheadMax ||
-        (ahead.size() >= 2 && bytes_ahead >= path_.options.read_ahead)) {
+        (ahead.size() >= 2 && bytes_ahead >= window)) {
       Part& first = ahead.front()->part;
       if (first.extent) co_await ahead.front()->fetched.wait();
       bytes_ahead -= first.stored.length;
       outcome_ = co_await deliver(first);
       walk.fast = may_widen && speed.is_fast_after(first.stored.length, path_.env.now());
+      window = widened(window);
       ahead.pop_front();
     } else if (auto part = next_part(walk)) {
       bytes_ahead += part->stored.length;

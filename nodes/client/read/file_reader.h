@@ -2,8 +2,9 @@
 // FileReader: one read of a range of plain bytes, of any file. It walks the file's pieces, fetches
 // their stored bytes in parts, checks and decrypts them, and gives them to the sink in order. A
 // single part is fetched at once. Several are fetched ahead of the sink: ClientOptions::read_ahead
-// bytes, or two parts; more while the read is fast. When a part has moved, the walk begins again at
-// the first byte that the sink lacks. Made for one read and then thrown away. One thread.
+// bytes, or two parts; more while the read is fast or its link is long. When a part has moved, the
+// walk begins again at the first byte that the sink lacks. Made for one read and then thrown away.
+// One thread.
 
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "nodes/client/read/block_check.h"
 #include "nodes/client/read/file_places.h"
 #include "nodes/client/read/frame_decrypter.h"
+#include "nodes/client/read/paced_sink.h"
 
 namespace dogfs::nodes {
 
@@ -22,6 +24,7 @@ struct ReadSeries {
   BlockCheck check;                      // of what is delivered
   std::optional<uint64_t> reached = {};  // the stored offset of the part that was delivered last
   bool more_at_hand = false;  // if the sink's present write succeeds, another follows at once
+  PacedSink* sink = nullptr;  // which accounts for the memory of these reads
 };
 
 class FileReader {
@@ -61,6 +64,9 @@ class FileReader {
   std::optional<Part> next_part(Walk& walk) const;
   Result<CellCache::Wanted> wanted(const Part& part) const;
   void fetch_ahead(ec::ByteRange range);
+  void follow_stream();
+  void locate_ahead(ec::ByteRange range);
+  uint64_t widened(uint64_t window);
   Task<> copy_pinned();
   Task<> copy();
   Task<> copy_ahead(Nursery& children);

@@ -28,7 +28,7 @@ PacedReader::PacedReader(ReadPath& path, std::shared_ptr<FilePlaces> places, Pac
       options_(options),
       length_(std::min(options.length, places_->plain_length() -
                                            std::min(options.offset, places_->plain_length()))),
-      series_{.check = BlockCheck(path.env)},
+      series_{.check = BlockCheck(path.env), .sink = &sink},
       pin_(path.leases(places_->session()), places_->hold_request()),
       needs_pin_(options.hold && places_->length() > places_->head().size()),
       result_{.position = places_->position()} {}

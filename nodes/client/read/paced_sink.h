@@ -16,6 +16,8 @@ class PacedSink {
   virtual ~PacedSink() = default;
   // Waits until it can take bytes. Gives how many of `rest` to fetch now; at least one.
   virtual Task<Result<uint64_t>> next_round(ec::ByteRange rest) = 0;
+  // Whether this round may hold so many more bytes, which a long link needs in flight.
+  virtual bool lend_memory(uint64_t /*bytes*/) { return false; }
   // Takes bytes from the front. Bytes that it leaves end the round: the get drops all that it has
   // fetched, and fetches them again later.
   virtual Task<Result<void>> offer(PieceQueue& bytes) = 0;

@@ -1,6 +1,14 @@
 #include "nodes/client/read/read_path.h"
 
+#include <algorithm>
+
 namespace dogfs::nodes {
+
+uint64_t ReadPath::bytes_ahead() {
+  constexpr uint64_t kWideningMax = 8;
+  const uint64_t least = options.read_ahead;
+  return std::max(least, std::min(shards.window().stream_bytes(), kWideningMax * least));
+}
 
 void ReadPath::guess(PlacesName name, metadata::WantedBytes wanted, uint64_t trace) {
   if (background == nullptr) return;

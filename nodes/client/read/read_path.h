@@ -34,6 +34,9 @@ struct ReadPath {
 
   LeaseParts leases(const Session& session) const { return {env, session, background}; }
 
+  // The bytes to fetch ahead of a sink: ClientOptions::read_ahead, or more on a long, fast link.
+  uint64_t bytes_ahead();
+
   // Call it before the leader is asked for a name. It fetches the bytes that the name had last into
   // the cache, where the read finds them if the leader names the same blocks.
   void guess(PlacesName name, metadata::WantedBytes wanted, uint64_t trace);

@@ -27,6 +27,7 @@ ec::ByteRange Readahead::after(InodeId file, ec::ByteRange read) {
   stream.next = read.end();
   stream.fetched_to = std::max(stream.fetched_to, read.end());
   stream.reads = std::min(stream.reads + 1, kReadsOfStream);
+  stream.window = std::min(stream.window, window_max_);
   ec::ByteRange ahead;
   if (stream.reads == kReadsOfStream && stream.fetched_to - read.end() <= stream.window / 2) {
     stream.window =

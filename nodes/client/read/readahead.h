@@ -16,6 +16,8 @@ class Readahead {
   // Never goes further than `window_max` bytes behind the end of a read.
   explicit Readahead(uint64_t window_max) : window_max_(window_max) {}
 
+  // Streams follow the new bound with their next reads.
+  void set_window_max(uint64_t bytes) { window_max_ = bytes; }
   // Notes a read. Gives the bytes of the file to fetch now; mostly none.
   ec::ByteRange after(InodeId file, ec::ByteRange read);
 
@@ -29,7 +31,7 @@ class Readahead {
   };
   Stream& slot(InodeId file, uint64_t offset);
 
-  const uint64_t window_max_;
+  uint64_t window_max_;
   std::array<Stream, 256> streams_{};  // by a hash; a stream that is pushed out begins anew
 };
 

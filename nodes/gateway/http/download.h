@@ -27,6 +27,7 @@ class Download final : public PacedSink {
 
   // kClosed: the client is gone; kUnavailable, only before the answer has begun: no memory.
   Task<Result<uint64_t>> next_round(ec::ByteRange rest) override;
+  bool lend_memory(uint64_t bytes) override { return streams_ && memory_.borrow(bytes); }
   Task<Result<void>> offer(PieceQueue& bytes) override;
   Task<Result<void>> take_all(Buffer bytes) override { return send({std::move(bytes)}); }
   // For a few bytes between files. It takes all of them.

@@ -15,6 +15,9 @@ PutOptions put_options(const HttpRequest& request, std::optional<uint64_t> size)
   const uint64_t block = std::min(size.value_or(UINT64_MAX), limits::kBlockBytesDefault);
   const bool keeps = block > kAlwaysKept && request.memory->borrow(block);
   options.write_memory = keeps ? block : kAlwaysKept;
+  // The next block keeps the link busy while this block is synced and committed.
+  if (keeps && size > block && request.memory->borrow(kUploadMemory))
+    *options.write_memory += kUploadMemory;
   return options;
 }
 

@@ -54,6 +54,7 @@ class EntrySink final : public PacedSink {
     if (!begun_) length_ = rest.length;
     return download_.next_round(rest);
   }
+  bool lend_memory(uint64_t bytes) override { return download_.lend_memory(bytes); }
   Task<Result<void>> offer(PieceQueue& bytes) override {
     CO_TRY_VOID(co_await begin());
     PieceQueue offered = bytes;

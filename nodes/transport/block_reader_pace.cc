@@ -1,0 +1,141 @@
+// The part of BlockReader that judges the network: which replica is near, and which read is late.
+
+#include <algorithm>
+
+#include "core/base/mutation.h"
+#include "core/rpc/client.h"
+#include "core/rpc/pending_call.h"
+#include "nodes/transport/block_reader.h"
+#include "nodes/transport/links/link_rules.h"
+#include "nodes/transport/server_health.h"
+#include "nodes/transport/server_name.h"
+
+namespace dogfs::nodes {
+namespace {
+
+// Replicas within twice the shortest round trip and this margin are equally near, and share reads.
+constexpr Duration kEquallyNearMargin = 2ms;
+// Then progress no longer prolongs a read: a connection may break in every reply.
+constexpr size_t kForgivenFailuresPerShard = 3;
+
+}  // namespace
+
+rpc::LinkEstimate BlockReader::link_to(const metadata::LocatedShard& shard) const {
+  const auto address = Address::parse(shard.address);
+  return address ? parts_.reads.rpc().estimate(*address) : rpc::LinkEstimate();
+}
+
+// Connects to the replicas of unknown distance, and waits while they could still prove the nearest.
+Task<> BlockReader::order_by_distance() {
+  // Mutant M6605: replicas are read in their stored order.
+  if (MUTANT("M6605")) co_return;
+  rpc::Client& rpc = parts_.reads.rpc();
+  std::map<uint32_t, Duration> distances;
+  Duration nearest = parts_.hedge;
+  for (;;) {
+    const Instant now = parts_.env.now();
+    Instant probed = Instant::min();
+    for (const metadata::LocatedShard& replica : block_.shards) {
+      Duration& distance = distances[replica.index] = Duration::max();
+      const auto address = Address::parse(replica.address);
+      if (!address) continue;
+      if (const auto link = rpc.estimate(*address); link.round_trip_min > Duration()) {
+        distance = link.local ? Duration() : link.round_trip_min;
+        nearest = std::min(nearest, distance);
+      } else if (replica.state == placement::NodeState::kLive) {
+        rpc.prepare(*address);
+        if (!rpc.refusal(*address))
+          probed = std::max(probed, parts_.health.first_probed(replica.node, now));
+      }
+    }
+    const Instant until = probed + nearest + kEquallyNearMargin;
+    if (now >= until) break;
+    co_await rpc.own_link().probed.wait_until(until);
+  }
+  for (auto& [index, distance] : distances)
+    if (distance <= 2 * nearest + kEquallyNearMargin) distance = {};
+  detours_ = std::move(distances);
+}
+
+void BlockReader::note_progress(Progress& progress) const {
+  if (progress.failures >= kForgivenFailuresPerShard * block_.shards.size()) return;
+  for (const auto& [index, asked] : progress.under_way)
+    if (const auto* call = asked.read->call(); call && call->overtaken_by() < parts_.hedge)
+      progress.deadline = std::max(progress.deadline, call->progressed() + parts_.limit);
+}
+
+bool BlockReader::is_congested() const {
+  return std::ranges::any_of(block_.shards, [this](const metadata::LocatedShard& each) {
+    return link_to(each).congested > parts_.env.now() - parts_.hedge;
+  });
+}
+
+uint64_t BlockReader::rate_of_others(uint32_t index) const {
+  std::vector<uint64_t> rates;
+  for (const metadata::LocatedShard& other : block_.shards)
+    if (const auto link = link_to(other);
+        other.index != index && link.received_bytes > limits::kSharedReadBytesMax)
+      rates.push_back(link.receive_rate);
+  return median_rate(std::move(rates));
+}
+
+// Of a read that has taken longer than reads usually do. README.md has the cases as a table.
+bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
+  // Mutant M6602: every such read is late, even if its own link is the cause.
+  if (MUTANT("M6602")) return true;
+  const rpc::PendingCall* const call = asked.read->call();
+  if (call == nullptr) return false;
+  rpc::Client& rpc = parts_.reads.rpc();
+  const Instant now = parts_.env.now();
+  const rpc::LinkEstimate link = rpc.estimate(asked.read->server());
+  const uint64_t others = rate_of_others(index);
+  const Duration usual = parts_.health.hedge_after(parts_.hedge);
+  const Duration pause =
+      parts_.hedge + congestion_allowance(link, others != 0 ? others : link.receive_rate);
+  const Instant lately = std::max(asked.begun, now - pause);
+  const bool link_is_full = rpc.own_link().congested > lately;
+  const Duration silence_max = parts_.hedge + (link_is_full ? pause : 2 * link.round_trip_min);
+  if (now - call->moved() >= std::min(silence_max, parts_.limit * 3 / 4) ||
+      call->overtaken_by() >= silence_max)
+    return true;
+
+  const Duration age =
+      now - (rpc.is_connected(asked.read->server()) ? std::max(asked.begun, link.connected)
+                                                    : call->moved());
+  if (age < usual + link.round_trip_min) return false;
+  const bool is_servers_fault = call->overtaken_by() >= usual ||
+                                (age >= distance_allowance(link) && link.congested > lately &&
+                                 is_far_slower(link.receive_rate, others));
+  if (link.congested > lately && !is_servers_fault) return false;
+  asked.budgeted =
+      parts_.health.hedges().spend(asked.range.length, is_servers_fault || !link_is_full);
+  return asked.budgeted;
+}
+
+void BlockReader::mark_late(Progress& progress) {
+  const Instant now = parts_.env.now();
+  for (auto& [index, asked] : progress.under_way) {
+    if (asked.late || now < asked.next_look) continue;
+    asked.next_look = now + std::max<Duration>((now - asked.begun) / 16, 1ms);
+    asked.next_look = std::min(asked.next_look, now + waits::kQuickHedge);
+    if (!is_late(index, asked)) continue;
+    asked.late = progress.troubled = true;
+    progress.slot->release();
+    parts_.health.was_slow(shard(index)->node, now);
+    parts_.env.log().info("shard {} of block {} at {} is late", index, block_.block,
+                          server_name(*shard(index)));
+  }
+}
+
+// When the next read in flight may be late, or has to be given up.
+Instant BlockReader::next_late(const Progress& progress) const {
+  Instant next = kNever;
+  for (const auto& [index, asked] : progress.under_way) {
+    next = std::min(next, asked.read->due(progress.deadline));
+    if (!asked.late && asked.next_look < progress.deadline && parts_.env.now() < progress.deadline)
+      next = std::min(next, asked.next_look);
+  }
+  return next;
+}
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,102 @@
+#include "core/env/perform_all.h"
+#include "nodes/transport/links/hedge_budget.h"
+
+#include "tests/nodes/local_cluster.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::nodes::testing {
+namespace {
+
+struct LinkedTransfer {
+  uint64_t rate = 0;
+  Duration round_trip{};
+  size_t files = 0;
+  size_t file_bytes = 0;
+};
+
+LocalClusterOptions with_default_layout(const std::string& policy) {
+  return {.policy = policy,
+          .block_bytes = limits::kBlockBytesDefault,
+          .cell_bytes = limits::kCellBytesDefault};
+}
+
+Task<> put_at_full_width(Client& client, size_t number, const std::string* bytes) {
+  MemorySource source(*bytes);
+  const auto put = co_await client.put(fmt::format("/{}", number), source, {});
+  REQUIRE_MESSAGE(put.has_value(), put.error().message);
+  CHECK_EQ(put->blocks_below_full_width, 0);
+}
+
+Task<> get_and_compare(Client& client, size_t number, const std::string* bytes) {
+  MemorySink sink;
+  const auto got = co_await client.get(fmt::format("/{}", number), sink, {});
+  REQUIRE_MESSAGE(got.has_value(), got.error().message);
+  CHECK((sink.bytes == *bytes));
+}
+
+TEST_CASE("files cross a narrow link at its rate, each byte once") {
+  for (const LinkedTransfer& transfer : {LinkedTransfer{250'000, 500ms, 1, 12 * limits::kMiB},
+                                         LinkedTransfer{250'000, 40ms, 12, 2 * limits::kMiB},
+                                         LinkedTransfer{12'500'000, 20ms, 10, 4 * limits::kMiB}}) {
+    CAPTURE(transfer.files);
+    const std::string bytes = pattern(transfer.file_bytes, 1);
+    LocalCluster cluster(with_default_layout("rs-4-2"));
+    sim::Fabric& fabric = cluster.world.fabric();
+    fabric.set_link(cluster.client_host, {.up_bytes_per_second = transfer.rate,
+                                          .down_bytes_per_second = transfer.rate,
+                                          .latency = transfer.round_trip / 2,
+                                          .queue = std::max<Duration>(100ms, transfer.round_trip)});
+    const auto move_all = [&](auto move_one, uint64_t payload) {
+      return cluster.run(
+          [&](Env& env, Client& client) {
+            return perform_all(env, transfer.files, transfer.files,
+                               [&](size_t i) { return move_one(client, i, &bytes); });
+          },
+          1ms * static_cast<int64_t>(1250 * payload / transfer.rate) + 20 * transfer.round_trip);
+    };
+    const uint64_t payload = transfer.files * transfer.file_bytes;
+    REQUIRE(move_all(put_at_full_width, payload * 3 / 2));
+    REQUIRE(move_all(get_and_compare, payload));
+    uint64_t sent = 0;
+    uint64_t received = 0;
+    for (int server = 1; server <= 6; ++server) {
+      sent += fabric.traffic(cluster.client_host, cluster.chunk(server)).bytes_sent;
+      received += fabric.traffic(cluster.chunk(server), cluster.client_host).bytes_sent;
+    }
+    CHECK_LT(sent, payload * 153 / 100);
+    CHECK_LT(received, payload * 102 / 100);
+  }
+}
+
+TEST_CASE("a slow read turns to another replica when its server dies long after the read began") {
+  const std::string bytes = pattern(2 * limits::kMiB, 1);
+  LocalCluster cluster(with_default_layout("rep-3"));
+  REQUIRE(cluster.run([&](Env&, Client& client) { return put_at_full_width(client, 0, &bytes); }));
+  sim::Fabric& fabric = cluster.world.fabric();
+  fabric.set_link(cluster.client_host, {.down_bytes_per_second = 100'000});
+  cluster.start([&](Env&, Client& client) { return get_and_compare(client, 0, &bytes); });
+  cluster.world.run_for(15s);
+  int sources = 0;
+  for (int server = 1; server <= 6; ++server) {
+    if (fabric.traffic(cluster.chunk(server), cluster.client_host).bytes_sent < 100'000) continue;
+    cluster.chunk(server).power_off();
+    ++sources;
+  }
+  CHECK_EQ(sources, 1);
+  CHECK(cluster.finish(35s));
+}
+
+TEST_CASE("hedges that never win add a fortieth to the bytes that are read") {
+  HedgeBudget budget;
+  int hedges = 0;
+  for (int read = 0; read < 4000; ++read) {
+    budget.earn(40'000);
+    hedges += budget.spend(40'000, false) ? 1 : 0;
+  }
+  CHECK_EQ(hedges, 100);
+  CHECK(budget.spend(40'000, true));
+}
+
+}  // namespace
+}  // namespace dogfs::nodes::testing
