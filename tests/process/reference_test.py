@@ -12,6 +12,7 @@ sys.dont_write_bytecode = True
 GENERATOR = "tools/manual/generator"
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / GENERATOR))
 import reference  # noqa: E402
+import time_limits  # noqa: E402
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 
@@ -34,6 +35,10 @@ Examples:
 
 
 class Reference(unittest.TestCase):
+    def test_the_manual_lists_every_time_limit(self):
+        self.assertEqual(time_limits.PAGE.read_text(), time_limits.generate(),
+                         f"run: python3 {GENERATOR}/time_limits.py")
+
     def test_the_page_is_current(self):
         difference = "\n".join(difflib.unified_diff(
             reference.PAGE.read_text().splitlines(), reference.generate(PROGRAM).splitlines(),

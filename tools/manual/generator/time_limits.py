@@ -1,0 +1,26 @@
+"""Writes the table of time limits at the end of network.md, from core/rpc/waits.h.
+
+    python3 tools/manual/generator/time_limits.py
+"""
+
+import pathlib
+import re
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+PAGE = ROOT / "tools/manual/network.md"
+HEAD = "| limit | name in the source | applies to |\n|---|---|---|\n"
+ROW = re.compile(r"((?:^// .*\n)+)inline constexpr Duration (\w+) = (\d+)(\w+);", re.M)
+
+
+def generate() -> str:
+    """The page with a current table."""
+    source = (ROOT / "core/rpc/waits.h").read_text()
+    rows = [f"| {number} {unit} | `{name}` | {' '.join(reason.replace('//', '').split())} |\n"
+            for reason, name, number, unit in ROW.findall(source)]
+    if len(rows) != source.count("constexpr Duration"):
+        raise ValueError("core/rpc/waits.h: give each duration a comment, and a value such as 2s")
+    return PAGE.read_text().partition(HEAD)[0] + HEAD + "".join(rows)
+
+
+if __name__ == "__main__":
+    PAGE.write_text(generate())
