@@ -203,6 +203,9 @@ Candidates simplify_faults(const Scenario& scenario, const Violation&) {
     const FaultKind kind = scenario.faults[i].kind;
     if (kind == FaultKind::kFailedSync || kind == FaultKind::kMisdirectedWrite)
       offer(candidates, scenario, [i](Scenario& each) { each.faults[i].amount = 1; });
+    if (kind == FaultKind::kNewAddress)
+      offer(candidates, scenario,
+            [i](Scenario& each) { each.faults[i].kind = FaultKind::kPowerLoss; });
     if (scenario.faults[i].victim != "metadata:any") continue;
     for (const char* role : {"metadata:leader", "metadata:follower"})
       offer(candidates, scenario, [=](Scenario& each) { each.faults[i].victim = role; });

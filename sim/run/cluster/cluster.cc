@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.h"
-#include "core/namespace/api/cluster_version.h"
-#include "core/placement/policy.h"
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/metadata/metadata_node.h"
+#include "sim/run/cluster/server_settings.h"
 #include "sim/run/cluster/server_sites.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/fabric.h"
@@ -46,15 +44,14 @@ Task<> chunk_main(Env& env, Keyring& keyring, Host& host, nodes::ChunkNodeOption
   if (!ended) env.log().warning("the chunk server ends: {}", ended.error());
 }
 
-nodes::Founding founding_of(const ClusterShape& shape) {
-  const auto policy = placement::Policy::parse(shape.policy);
-  CHECK(policy, "{}", shape.policy);
-  const auto version = shape.older_build ? shape.older_build : shape.version;
-  return {.policy = *policy,
-          .block_bytes = shape.block_bytes,
-          .cell_bytes = shape.cell_bytes,
-          .inline_bytes = shape.inline_bytes,
-          .cluster_version = shape.groups.upgrade_at ? metadata::kGroupsVersion : version};
+void make_founder(uint32_t number, uint32_t founders, nodes::RaftServerOptions& options) {
+  nodes::Bootstrap bootstrap;
+  for (uint32_t i = 1; i <= founders; ++i) {
+    options.peers.push_back({NodeId(i), metadata_name(i), {metadata_name(i), kMetadataPort}});
+    bootstrap.voters.push_back({NodeId(i), StoreId(100 + i)});
+  }
+  bootstrap.store = StoreId(100 + number);
+  options.bootstrap = std::move(bootstrap);
 }
 
 // How often the host's disk did to it what may end a server. What power loss takes is none of it.
@@ -76,7 +73,7 @@ Cluster::Cluster(World& world, const ClusterShape& shape, RaftWatch& watch, cons
     : world_(world), shape_(shape), watch_(watch), keyring_(world, shape) {
   world.on_event([this](uint32_t) { turns_.event_ended(world_.now()); });
   world.fabric().count_as_tls(kGatewayPort);
-  for (uint32_t i = 1; i <= shape.metadata; ++i) add_metadata(i, tuning);
+  for (uint32_t i = 1; i <= shape.metadata + shape.successors; ++i) add_metadata(i, tuning);
   for (uint32_t i = 1; i <= shape.chunk; ++i) add_chunk(i, tuning);
 }
 
@@ -93,51 +90,22 @@ Host& Cluster::add_host(const std::string& name, HostOptions options) {
 // Only the first boot founds the group: a server that lost its disk must not vote with what it
 // forgot.
 void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
-  nodes::MetadataNodeOptions options;
+  nodes::MetadataNodeOptions options = metadata_settings(shape_);
   options.listen = {metadata_name(number), kMetadataPort};
   options.relayed = [this, number] {
     ++requests_relayed_;
     relay_ = metadata_[number - 1];
   };
-  options.founding = founding_of(shape_);
   options.master_key.read = [this, number](Env&) {
     return given_text(master_key_files_.read(*metadata_[number - 1]));
   };
-  options.deletion.grace = shape_.deletion_grace;
-  options.deletion.step_entries = shape_.removal_step;
-  options.rewrites.sparse_for = shape_.compact_after;
-  if (shape_.cold_after > 0s) options.rewrites = {shape_.compact_after, shape_.cold_after, 2048};
-  options.repair.rebuild_after = shape_.rebuild_after;
-  options.repair.survey_every = 5s;
-  options.report_every = 20s;
   options.refused_for_overload = &refused_for_overload_;
-  if (shape_.uneven_disks) options.repair.apart_percent = 1;
-  options.expiry.session_silence = shape_.session_silence;
-  options.expiry.lease_silence = shape_.lease_silence;
-  options.expiry.claim_silence = shape_.claim_silence;
-  options.groups.hibernate_after = std::chrono::seconds(1);
-  options.groups.gather_pulses_from = 6;  // so that randomised runs have both ways
-  options.groups.stripe_names = shape_.groups.stripe_names.value_or(options.groups.stripe_names);
-  options.groups.split_rows = shape_.groups.split_rows.value_or(options.groups.split_rows);
-  options.groups.replace_after = shape_.groups.replace_after.value_or(options.groups.replace_after);
   options.zone = site_of_server(shape_, number).zone;
   options.raft.node = NodeId(number);
   options.raft.cluster = kCluster;
-  options.raft.tick = shape_.tick;
-  options.raft.lease_drift_percent = shape_.lease_drift_percent;
-  if (shape_.snapshot_after_bytes > 0)
-    options.raft.snapshot_after_bytes = shape_.snapshot_after_bytes;
-  options.raft.reserve_bytes = shape_.reserve_bytes;
-  options.raft.zeros_ahead_bytes = 2048;  // so that a light load, too, soon meets a full disk
-  options.raft.tail_entries = shape_.log_tail.value_or(options.raft.tail_entries);
-  nodes::Bootstrap bootstrap;
-  for (uint32_t i = 1; i <= shape_.metadata; ++i) {
-    options.raft.peers.push_back({NodeId(i), metadata_name(i), {metadata_name(i), kMetadataPort}});
+  for (uint32_t i = 1; i <= shape_.metadata + shape_.successors; ++i)
     options.groups.machines[NodeId(i)] = site_of_server(shape_, i).machine;
-    bootstrap.voters.push_back({NodeId(i), StoreId(100 + i)});
-  }
-  bootstrap.store = StoreId(100 + number);
-  options.raft.bootstrap = std::move(bootstrap);
+  if (number <= shape_.metadata) make_founder(number, shape_.metadata, options.raft);
   if (tuning.metadata) tuning.metadata(options);
   if (options.rows_read == nullptr) options.rows_read = turns_.counter(options.rows_per_turn);
 
@@ -152,29 +120,38 @@ void Cluster::add_metadata(uint32_t number, const Tuning& tuning) {
   keyring_.add_server(host, trust::Role::kMetadata, {""});
   host.set_main([this, options, &host](Env& env) mutable {
     options.newest_version = builds_.newest_version(host.name());
+    give_addresses(host, options);
     auto task = metadata_main(env, keyring_, host, options);
     options.raft.bootstrap.reset();
     return task;
   });
   metadata_.push_back(&host);
+  if (number > shape_.metadata) out_of_service_.insert(host.name());
+}
+
+// As --advertise and --join at each start. The other founders keep their first addresses in the
+// list of peers: the server has to find out who is where now.
+void Cluster::give_addresses(const Host& host, nodes::MetadataNodeOptions& options) const {
+  auto& peers = options.raft.peers;
+  if (!shape_.numeric_addresses && !peers.empty()) return;
+  for (auto& peer : peers)
+    if (options.raft.bootstrap || peer.node == options.raft.node)
+      peer.address = advertised_address(*find(peer.name));
+  options.advertise = advertised_address(host);
+  options.raft.seeds = join_addresses();
+  std::erase(options.raft.seeds, options.advertise);
 }
 
 void Cluster::add_chunk(uint32_t number, const Tuning& tuning) {
-  nodes::ChunkNodeOptions options;
+  nodes::ChunkNodeOptions options = chunk_settings(shape_);
   options.name = fmt::format("chunk-{}", number);
   if (shape_.zones > 0) options.zone = fmt::format("zone-{}", shape_.zone_of_chunk_server(number));
   options.cluster = kCluster;
   options.listen = {options.name, kChunkPort};
   options.advertise = options.listen;
   options.metadata = metadata_addresses();
-  options.scrub = {.bytes_per_second = shape_.scrub_bytes_per_second,
-                   .delay = 3s,
-                   .every = kScrubEvery,
-                   .logs_every = 4s};
-  options.append_idle = shape_.append_idle;
   if (shape_.buggify) options.batch_shards_min = world_.random("batches", number).between(4, 32);
   options.refused_for_overload = &refused_for_overload_;
-  options.rewrites.bytes_per_second = shape_.compaction_bytes_per_second;
   options.directories.clear();
   for (const auto& directory : data_directories())
     options.directories.push_back({.path = directory});
@@ -189,6 +166,10 @@ void Cluster::add_chunk(uint32_t number, const Tuning& tuning) {
     const bool lost = host.disk_image().counts()[DiskFault::kLostDisk].took_effect > 0;
     options.replace_lost = lost && host.mounted();
     options.newest_version = builds_.newest_version(host.name());
+    if (shape_.numeric_addresses) {
+      options.advertise = advertised_address(host);
+      options.metadata = join_addresses();
+    }
     return chunk_main(env, keyring_, host, options);
   });
   chunk_.push_back(&host);
@@ -203,13 +184,43 @@ std::vector<std::string> Cluster::data_directories() const {
 
 std::vector<Address> Cluster::metadata_addresses() const {
   std::vector<Address> addresses;
-  for (uint32_t i = 1; i <= shape_.metadata; ++i)
-    addresses.push_back({metadata_name(i), kMetadataPort});
+  for (const Host* host : metadata_in_service()) addresses.push_back(address_of(*host));
   return addresses;
 }
 
 Address Cluster::address_of(const Host& server) const {
   return {server.name(), std::ranges::count(chunk_, &server) > 0 ? kChunkPort : kMetadataPort};
+}
+
+Address Cluster::advertised_address(const Host& server) const {
+  Address address = address_of(server);
+  if (shape_.numeric_addresses) address.host = world_.fabric().address_of(server);
+  return address;
+}
+
+std::vector<Address> Cluster::join_addresses() const {
+  std::vector<Address> addresses;
+  for (const Host* host : metadata_in_service()) addresses.push_back(advertised_address(*host));
+  return addresses;
+}
+
+std::vector<Host*> Cluster::metadata_in_service() const {
+  std::vector<Host*> hosts = metadata_;
+  std::erase_if(hosts, [this](const Host* host) { return !is_in_service(*host); });
+  return hosts;
+}
+
+void Cluster::put_in_service(Host& successor) {
+  out_of_service_.erase(successor.name());
+  boot_soon(successor.name());
+}
+
+void Cluster::retire(Host& replaced) {
+  out_of_service_.insert(replaced.name());
+  world_.after(0s, [this, &replaced] {
+    if (replaced.up()) replaced.power_off();
+    changed_();
+  });
 }
 
 Host& Cluster::add_client() {
@@ -281,7 +292,7 @@ nodes::ClientOptions Cluster::client_options() const {
 
 void Cluster::start() {
   const size_t first = chunk_.size() - std::min<size_t>(shape_.newcomers, chunk_.size());
-  for (Host* host : metadata_) host->boot();
+  for (Host* host : metadata_in_service()) host->boot();
   for (size_t i = 0; i < first; ++i) chunk_[i]->boot();
   world_.after(shape_.newcomers_at, [this, first] {
     for (size_t i = first; i < chunk_.size(); ++i)
@@ -368,7 +379,9 @@ void Cluster::excuse(const Host& host) { excused_.insert(host.name()); }
 
 bool Cluster::is_given_up(const Host& host) const { return blank_.contains(host.name()); }
 
-bool Cluster::is_excused(const Host& host) const { return excused_.contains(host.name()); }
+bool Cluster::is_excused(const Host& host) const {
+  return excused_.contains(host.name()) || !is_in_service(host);
+}
 
 void Cluster::give_up(const Host& host) { blank_.insert(host.name()); }
 
@@ -385,13 +398,13 @@ bool Cluster::is_level(const RaftWatch::Group& group) const {
 bool Cluster::caught_up() const {
   for (const auto* hosts : {&metadata_, &chunk_})
     for (Host* host : *hosts)
-      if (!blank_.contains(host->name()) && !excused_.contains(host->name()) &&
+      if (!blank_.contains(host->name()) && !is_excused(*host) &&
           (!host->up() || host->process()->ended()))
         return false;
   for (const auto& [id, group] : watch_.groups())
     if (id != kRootGroup && !is_level(group)) return false;
   return std::ranges::all_of(metadata_, [this](Host* host) {
-    return blank_.contains(host->name()) || excused_.contains(host->name()) ||
+    return blank_.contains(host->name()) || is_excused(*host) ||
            watch_.applied(host->name()) >= watch_.committed();
   });
 }

@@ -40,8 +40,6 @@ class World;
 
 class Cluster final : public Machines {
  public:
-  static constexpr Duration kScrubEvery = 12s;  // from the beginning of one pass to the next
-
   // May change the options of each server, and of its machine, before it is made.
   struct Tuning {
     std::function<void(nodes::MetadataNodeOptions&)> metadata;
@@ -110,9 +108,20 @@ class Cluster final : public Machines {
   Host* find(const std::string& name) const;
   // Of each chunk server, on the disk of its host; each stands for a disk of its own.
   std::vector<std::string> data_directories() const;
-  // Where the metadata servers are, in the order of metadata().
+  // The names and ports of the metadata servers in service, in the order of metadata().
   std::vector<Address> metadata_addresses() const;
   Address address_of(const Host& server) const;
+  // How other servers call it now: by that name, or by its IP address.
+  Address advertised_address(const Host& server) const;
+
+  // A successor is in service from its start, a founder until it is retired. A server that is out
+  // of service has no power, and nobody waits for it or is told of it.
+  bool is_in_service(const Host& host) const { return !out_of_service_.contains(host.name()); }
+  std::vector<Host*> metadata_in_service() const;
+  // Both may be called from within a process.
+  void put_in_service(Host& successor);
+  void retire(Host& replaced);
+
   // A text of master keys that opens the ring.
   std::string& master_keys() { return master_key_files_.right_text(); }
   MasterKeyFiles& master_key_files() { return master_key_files_; }
@@ -146,6 +155,8 @@ class Cluster final : public Machines {
   Host& equip_as_gateway(Host& host);
   void add_metadata(uint32_t number, const Tuning& tuning);
   void add_chunk(uint32_t number, const Tuning& tuning);
+  void give_addresses(const Host& host, nodes::MetadataNodeOptions& options) const;
+  std::vector<Address> join_addresses() const;
   bool is_level(const RaftWatch::Group& group) const;
   void supervise();
   void note_stall(Host& host);
@@ -163,6 +174,7 @@ class Cluster final : public Machines {
   std::multiset<std::string> writing_mounts_;
   std::set<std::string> blank_;  // given up
   std::set<std::string> excused_;
+  std::set<std::string> out_of_service_;
   std::map<Instant, Duration> skips_;
   std::function<void()> changed_ = [] {};
   MasterKeyFiles master_key_files_;

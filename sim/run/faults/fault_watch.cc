@@ -62,6 +62,8 @@ std::optional<uint64_t> FaultWatch::effects(const Fault& fault, const Host* vict
     case FaultKind::kPacketLoss: return network.packets_lost;
     case FaultKind::kBandwidth: return network.pieces_queued;
     case FaultKind::kCorruption: return network.packets_changed;
+    case FaultKind::kMtu: return network.large_packets_lost;
+    case FaultKind::kSlowNames: return network.lookups_slowed;
     case FaultKind::kFailedSync: return world_.host(victim->name()).disk_model().syncs_failed();
     case FaultKind::kMisdirectedWrite:
       return world_.host(victim->name()).disk_model().writes_misdirected();

@@ -181,6 +181,13 @@ void Injector::inject_into(const Fault& fault, Host& host, std::optional<FaultSt
   const bool small = fault.kind == FaultKind::kDiskFull && fault.amount > 0;
   if (small) add(injected_, "small_disk", 1);
   if (has(cluster_.mounts(), host)) add(injected_, name + "_of_mount", 1);
+  if (fault.kind == FaultKind::kBandwidth && has(cluster_.clients(), host))
+    add(injected_, "bandwidth_of_client", 1);
+  if (fault.kind == FaultKind::kClog && fault.victim == "metadata:all" &&
+      fault.peer == fault.victim)
+    add(injected_, "far_voters", 1);
+  if (fault.kind == FaultKind::kNewAddress && fault.victim == "all")
+    add(injected_, "new_address_of_all", 1);
   if (fault.every) add(injected_, "repeating_faults", 1);
   if (is_node_set(fault.victim)) add(injected_, "victims_in_sets", 1);
   if (step) add(injected_, fmt::format("faults_after_{}", step_name(*step)), 1);
@@ -273,7 +280,8 @@ void Injector::heal() {
   world_.fabric().heal();
   upgrades_.heal();
   for (const auto* hosts : {&cluster_.metadata(), &cluster_.chunk(), &cluster_.clients()})
-    for (Host* host : *hosts) boot_if_down(*host);
+    for (Host* host : *hosts)
+      if (cluster_.is_in_service(*host)) boot_if_down(*host);
   for (const Fault& fault : scenario_.lasting) {
     const uint64_t before = next_number_;
     inject(fault);
@@ -289,7 +297,7 @@ std::vector<Host*> Injector::victims(const std::string& victim) {
   std::vector<Host*> hosts;
   for (const std::string& name : members_of_set(scenario_, victim))
     for (Host* host : hosts_called(name))
-      if (!has(hosts, *host)) hosts.push_back(host);
+      if (!has(hosts, *host) && cluster_.is_in_service(*host)) hosts.push_back(host);
   return hosts;
 }
 
@@ -337,7 +345,7 @@ Host* Injector::role(const std::string& name) {
   };
   if (name == "metadata:leader") return cluster_.leader();
   if (name == "metadata:relay") return cluster_.relay();
-  if (name == "metadata:any") return any(cluster_.metadata());
+  if (name == "metadata:any") return any(cluster_.metadata_in_service());
   if (name == "chunk:any") return any(cluster_.chunk());
   if (name == "chunk:damaged") return damaged_;
   if (name == kDrainingServer) {
@@ -355,7 +363,7 @@ Host* Injector::role(const std::string& name) {
   }
   if (name == "client:any") return any(cluster_.clients());
   if (name != "metadata:follower") return nullptr;
-  std::vector<Host*> followers = cluster_.metadata();
+  std::vector<Host*> followers = cluster_.metadata_in_service();
   std::erase(followers, cluster_.leader());
   return any(followers);
 }
@@ -403,7 +411,7 @@ size_t Injector::fewest_voters(bool also_outgoing) const {
 
 // For good: one of three or more.
 bool Injector::may_lose_disk(const Host& host) const {
-  return cluster_.metadata().size() >= 3 && (blank_ == nullptr || blank_ == &host);
+  return cluster_.shape().metadata >= 3 && (blank_ == nullptr || blank_ == &host);
 }
 
 Injector::End Injector::begin(const Fault& fault, Host& host, uint64_t number,
@@ -412,13 +420,16 @@ Injector::End Injector::begin(const Fault& fault, Host& host, uint64_t number,
     case FaultKind::kKill:
     case FaultKind::kPowerLoss:
     case FaultKind::kPause:
+    case FaultKind::kNewAddress:
     case FaultKind::kLostDisk: return begin_down(fault, host, number);
     case FaultKind::kSlowProcessor: return begin_slow_processor(fault, host);
+    case FaultKind::kSlowNames: return begin_slow_names(fault, host);
     case FaultKind::kMissingMount: return begin_without_disk(host);
     case FaultKind::kPartition: return begin_partition(fault, host, far_side);
     case FaultKind::kClog:
     case FaultKind::kPacketLoss:
     case FaultKind::kBandwidth:
+    case FaultKind::kMtu:
     case FaultKind::kCorruption: return links_.begin(fault, host, peers_of(fault));
     case FaultKind::kUpgrade:
     case FaultKind::kRollBack: return upgrades_.change_build(fault, host);
@@ -457,7 +468,10 @@ Injector::End Injector::begin_down(const Fault& fault, Host& host, uint64_t numb
   } else {
     host.power_off();
   }
-  return [&host] { boot_if_down(host); };
+  if (fault.kind == FaultKind::kNewAddress) world_.fabric().change_address(host);
+  return [this, &host] {
+    if (cluster_.is_in_service(host)) boot_if_down(host);
+  };
 }
 
 Injector::End Injector::begin_pause(Host& host) {
@@ -477,6 +491,13 @@ Injector::End Injector::begin_slow_processor(const Fault& fault, Host& host) {
   world_.trace().act(host.name(), "has a processor that is {} times slower", fault.amount);
   host.slow_processor(fault.amount);
   return [&host] { host.slow_processor(1); };
+}
+
+Injector::End Injector::begin_slow_names(const Fault& fault, Host& host) {
+  if (under_way(fault.kind, host)) return {};
+  world_.trace().act(host.name(), "has a {}", fault_in_words(fault));
+  world_.fabric().set_name_service(host, {.delay = std::chrono::milliseconds(fault.amount)});
+  return [this, &host] { world_.fabric().set_name_service(host, {}); };
 }
 
 // The machine goes down in the middle of what its disk is asked to do.
@@ -555,6 +576,9 @@ void Injector::count(Tally& tally) const {
   add(tally, "packet_loss.effect", network.packets_lost);
   add(tally, "bandwidth.effect", network.pieces_queued);
   add(tally, "corruption.effect", network.packets_changed);
+  add(tally, "mtu.effect", network.large_packets_lost);
+  add(tally, "slow_names.effect", network.lookups_slowed);
+  add(tally, "new_address.effect", network.stale_connects);
   upgrades_.count(tally);
   for (const auto& host : world_.hosts()) {
     add(tally, "wall_clock.effect", host->wrong_wall_readings());

@@ -99,6 +99,7 @@ class Injector {
   End begin_down(const Fault& fault, Host& host, uint64_t number);
   End begin_pause(Host& host);
   End begin_slow_processor(const Fault& fault, Host& host);
+  End begin_slow_names(const Fault& fault, Host& host);
   End begin_without_disk(Host& host);
   End begin_trap(const Fault& fault, Host& host, uint64_t number);
   End begin_partition(const Fault& fault, Host& host, const std::vector<Host*>* far_side);

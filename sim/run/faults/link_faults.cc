@@ -37,6 +37,9 @@ void LinkFaults::apply(const Way& way) {
     const auto found = active.ways.find(way);
     if (found == active.ways.end()) continue;
     worst[active.kind] = std::max(worst[active.kind], active.amount);
+    if (active.kind == FaultKind::kMtu &&
+        (trouble.packet_bytes_max == 0 || active.amount < trouble.packet_bytes_max))
+      trouble.packet_bytes_max = static_cast<uint32_t>(active.amount);
     if (active.kind == FaultKind::kBandwidth) trouble.bottlenecks.push_back(found->second);
   }
   trouble.lost_per_million = static_cast<uint32_t>(worst[FaultKind::kPacketLoss]);

@@ -10,6 +10,9 @@
 
 namespace dogfs::sim {
 
+// The steps of the sequences are timed for the elections of this tick of Raft.
+inline constexpr Duration kSequenceTick = 50ms;
+
 class Sequence {
  public:
   // Each member function adds its faults to `faults`, from a time between `earliest` and `latest`.

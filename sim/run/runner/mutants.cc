@@ -623,10 +623,32 @@ std::vector<Mutant> relay_mutants() {
   };
 }
 
+std::vector<Mutant> network_mutants() {
+  const std::vector<Oracle> unserved = {Oracle::kService, Oracle::kLiveness};
+  return {
+      {"M6601",
+       "the limit of a call measures its age, not its progress",
+       {Oracle::kWire, Oracle::kService},
+       ""},
+      {"M6602", "reads hedge by age, without a budget", {Oracle::kWire}, "wire_transfers"},
+      {"M6603", "the election timeout is fixed", unserved, "far_voters"},
+      {"M6604", "callers do not learn of new metadata servers", unserved, "servers_retired"},
+      {"M6605", "reads ignore the near replica", {Oracle::kWire}, "wire_near_reads"},
+      {"M6606",
+       "a second open of a shard drops the first handle",
+       {Oracle::kWire},
+       "wire_transfers"},
+      {"M6608", "the late answer of a name server is dropped", unserved, "slow_names.effect"},
+      {"M6609", "a member without a leader does not greet its --join addresses", unserved,
+       "new_address_of_all"},
+  };
+}
+
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> all = first_mutants();
   for (const Mutant& mutant : later_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : backlog_mutants()) all.push_back(mutant);
+  for (const Mutant& mutant : network_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : relay_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : small_drill_mutants()) all.push_back(mutant);
   for (const Mutant& mutant : repair_mutants()) all.push_back(mutant);

@@ -10,13 +10,12 @@
 #include "sim/check/expectations.h"
 #include "sim/check/service/service_oracles.h"
 #include "sim/check/service/service_record.h"
+#include "sim/run/cluster/cabling.h"
 #include "sim/run/faults/fault_watch.h"
 #include "sim/run/faults/hold_ups.h"
 #include "sim/run/runner/drills/drill.h"
 #include "sim/run/runner/witness/witness.h"
-#include "sim/run/scenario/node_sets.h"
 #include "sim/run/workloads/workloads.h"
-#include "sim/world/fabric.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
 
@@ -59,13 +58,7 @@ class Run {
     witness_.on_end([this](Recording& recording) { workloads_.record(recording); });
     cluster_.master_key_files().on_keyless([this] { injector_.note_by_hand(); });
     if (options.trace) trace_with_marks();
-    NetworkOptions network;
-    network.latency_max = scenario.cluster.latency_max;
-    network.timeout = scenario.cluster.connection_timeout;
-    world_.fabric().set_options(network);
-    for (const auto& [from, to] : distant_pairs(scenario))
-      world_.fabric().set_distance(world_.host(from), world_.host(to),
-                                   scenario.cluster.site_latency);
+    lay_cables(world_, scenario);
   }
 
   RunResult run(uint64_t seed) {
@@ -78,6 +71,8 @@ class Run {
     injector_.count(result.tally);
     count_hold_ups(cluster_, result.tally);
     workloads_.count(result.tally);
+    result.tally["runs_on_named_networks"] = scenario_.cluster.network ? 1 : 0;
+    result.tally["runs_with_product_settings"] = scenario_.cluster.scaled ? 0 : 1;
     result.operations = result.tally["client_operations.done"];
     if (!faults_.any_fault_came()) judge_alarms();
     judge_service(result);

@@ -32,7 +32,7 @@ struct NumberedKind {
 std::vector<NumberedKind> numbered_kinds(const Scenario& scenario) {
   const ClusterShape& shape = scenario.cluster;
   const auto clients = static_cast<uint32_t>(client_hosts(scenario).size());
-  return {{"meta", shape.metadata, "cluster.metadata"},
+  return {{"meta", shape.metadata + shape.successors, "cluster.metadata"},
           {"chunk", shape.chunk, "cluster.chunk"},
           {"client", clients, "workload"},
           {"gateway",

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "core/base/check.h"
+#include "core/base/limits.h"
 #include "core/base/words.h"
 
 namespace dogfs::sim {
@@ -24,6 +25,19 @@ std::string packet_share(const Fault& fault) {
 }
 
 }  // namespace
+
+// tests/sim/run/settings_test.cc compares these values with the product's.
+ClusterShape product_shape() {
+  ClusterShape shape;
+  shape.scaled = false;
+  shape.block_bytes = limits::kBlockBytesDefault;
+  shape.cell_bytes = limits::kCellBytesDefault;
+  shape.reserve_bytes = limits::kMetadataReserveBytes;
+  shape.scrub_bytes_per_second = 2 * limits::kMiB;
+  shape.rebuild_after = shape.capability_period = 600s;
+  shape.pack = true;
+  return shape;
+}
 
 std::string_view fault_name(FaultKind kind) {
   switch (kind) {
@@ -52,6 +66,9 @@ std::string_view fault_name(FaultKind kind) {
     case FaultKind::kUpgrade: return "upgrade";
     case FaultKind::kRollBack: return "roll_back";
     case FaultKind::kAdminUpgrade: return "admin_upgrade";
+    case FaultKind::kSlowNames: return "slow_names";
+    case FaultKind::kMtu: return "mtu";
+    case FaultKind::kNewAddress: return "new_address";
   }
   UNREACHABLE("fault {}", static_cast<int>(kind));
 }
@@ -118,6 +135,11 @@ std::string fault_in_words(const Fault& fault) {
     case FaultKind::kUpgrade: return "upgraded";
     case FaultKind::kRollBack: return "rolled back";
     case FaultKind::kAdminUpgrade: return "admin upgrade";
+    case FaultKind::kSlowNames: return fmt::format("slow name server ({} ms)", fault.amount);
+    case FaultKind::kMtu:
+      return link_words("links drop large packets", fmt::format("over {} bytes", fault.amount),
+                        fault);
+    case FaultKind::kNewAddress: return "moves to a new address";
   }
   UNREACHABLE("fault {}", static_cast<int>(fault.kind));
 }

@@ -20,6 +20,7 @@
 
 #include "core/base/time.h"
 #include "sim/check/service/service_limit.h"
+#include "sim/run/scenario/named_networks.h"
 
 namespace dogfs::sim {
 
@@ -60,11 +61,14 @@ struct NetworkSite {
   bool operator==(const NetworkSite&) const = default;
 };
 
+// The defaults suit a run of one minute with small files; product_shape() has those of the product.
 struct ClusterShape {
   uint32_t metadata = 3;
   uint32_t chunk = 6;
   uint32_t newcomers = 0;  // so many of the chunk servers come later
   Duration newcomers_at = 15s;
+  // From `newcomers_at` on, so many new metadata servers replace the first ones, one at a time.
+  uint32_t successors = 0;
   uint32_t disks = 1;  // of each chunk server
   uint64_t scrub_bytes_per_second = 0;
   uint32_t zones = 0;  // 0: each chunk server is a zone of its own
@@ -73,7 +77,9 @@ struct ClusterShape {
     return zones == 0 ? 0 : (number - 1) % zones + 1;
   }
   std::vector<NetworkSite> sites = {};
-  Duration site_latency{};  // more, each way, between nodes of different sites
+  Duration site_latency{};                   // more, each way, between nodes of different sites
+  std::optional<NetworkShape> network = {};  // absent: all hosts are near, and no link is narrow
+  bool numeric_addresses = false;            // servers know each other by IP address, not by name
   // Disks of chunk servers from small to large, and shards go where there is more room.
   bool uneven_disks = false;
   std::string policy = "rs-4-2";
@@ -87,6 +93,8 @@ struct ClusterShape {
   std::optional<uint32_t> older_build;
   std::vector<std::string> older_servers;  // that begin with that build; empty: all
   Partitioning groups;
+  // Background work that has no member here comes within seconds, not hours (server_settings.h).
+  bool scaled = true;
   // Extreme settings.
   uint64_t snapshot_after_bytes = 0;   // of log; 0: as the product has it
   std::optional<uint64_t> log_tail;    // entries kept behind a snapshot; absent: likewise
@@ -98,7 +106,7 @@ struct ClusterShape {
   Duration deletion_grace = 600s;
   Duration rebuild_after = 3s;     // that a dead chunk server is waited for
   Duration operation_limit = 10s;  // of clients
-  Duration tick = 50ms;  // of Raft; elections take ten to twenty. Staged faults count on this one
+  Duration tick = 20ms;            // of Raft, as the product has it
   Duration latency_max = 500us;
   // Servers have modelled processors, so many times slower than sim/world/processor.h assumes.
   uint32_t processor_slowdown = 0;    // 0: their work takes no time
@@ -122,6 +130,9 @@ struct ClusterShape {
   bool buggify = false;
   bool operator==(const ClusterShape&) const = default;
 };
+
+// Every setting has the product's default.
+ClusterShape product_shape();
 
 // Weights of what clients do.
 struct Mix {
@@ -267,11 +278,14 @@ enum class FaultKind : uint8_t {
   kUpgrade,           // a server stops, and starts with the newest build after `duration`
   kRollBack,          // likewise, with the older build
   kAdminUpgrade,      // an operator asks for `dogfs admin upgrade`
+  kSlowNames,         // each of its name look-ups takes `amount` milliseconds
+  kMtu,               // its links drop the packets of more than `amount` bytes, and tell nobody
+  kNewAddress,        // a power loss, from which the machine returns with another IP address
 };
 // Faults of a node's links, or of those to its `peer`, that let some bytes through.
 inline bool degrades_links(FaultKind kind) {
   return kind == FaultKind::kClog || kind == FaultKind::kPacketLoss ||
-         kind == FaultKind::kBandwidth || kind == FaultKind::kCorruption;
+         kind == FaultKind::kBandwidth || kind == FaultKind::kCorruption || kind == FaultKind::kMtu;
 }
 inline bool changes_build(FaultKind kind) {
   return kind == FaultKind::kUpgrade || kind == FaultKind::kRollBack;
@@ -361,7 +375,9 @@ enum class Drill : uint8_t {
   kClock,
   kMemory,
   kLargeDisk,
-  kLayout
+  kLayout,
+  kWire,
+  kSites
 };
 
 struct Scenario {

@@ -104,7 +104,7 @@ TEST_CASE("200 seeds in a row have each drill, and each reserved seed has its si
       for (const ReservedSeed& reserved : reserved_seeds())
         if (seed % kReservedPeriod == reserved.remainder) CHECK(reserved.accepts(scenario));
     }
-    CHECK_EQ(drills.size(), 11);
+    CHECK_EQ(drills.size(), 13);
     for (const auto& [drill, runs] : drills) CHECK_GE(runs, 4);
   }
 }

@@ -394,7 +394,10 @@ constexpr std::string_view kMixed = R"({
   "name": "two builds on bad links",
   "workload": [{"clients": 1, "mix": {"put": 1}, "rate": 50, "under_way_max": 5}],
   "cluster": {"metadata": 3, "chunk": 6, "policy": "rs-4-2", "older_build": 13,
-              "older_servers": ["meta-1", "chunk-2"], "processor_slowdown": 2},
+              "older_servers": ["meta-1", "chunk-2"], "processor_slowdown": 2,
+              "settings": "product", "successors": 2, "numeric_addresses": true,
+              "network": {"client_rate": "2500kbit", "client_round_trip": "7ms", "queue": "1s",
+                          "server_rate": "10Gbit", "sites": 2, "site_round_trip": "9ms"}},
   "faults": [
     {"at": "1s", "for": "1s",
      "packet_loss": {"node": "meta-1", "peer": "chunk:all", "direction": "in", "share": "0.25%"}},
@@ -408,6 +411,10 @@ constexpr std::string_view kMixed = R"({
     {"at": "7s", "for": "1s", "upgrade": "meta-1"},
     {"at": "8s", "for": "1s", "roll_back": "meta-1"},
     {"at": "9s", "admin": "upgrade"},
+    {"at": "9s", "for": "1s",
+     "mtu": {"node": "meta-1", "peer": "meta-2", "direction": "in", "bytes": 1400}},
+    {"at": "9s", "for": "1s", "slow_names": {"node": "client-1", "delay": "5s"}},
+    {"at": "9s", "for": "1s", "new_address": "meta-5"},
     {"at": "10s", "for": "1s", "slow_processor": {"node": "meta-1", "factor": 5}}]})";
 
 // Each of its faults also repeats, and waits for every step.

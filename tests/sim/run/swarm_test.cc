@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/placement/policy.h"
+#include "sim/run/runner/service/drawn_network.h"
 #include "sim/run/runner/service/drawn_service.h"
 #include "sim/run/workloads/files/operation_source.h"
 
@@ -62,7 +63,7 @@ TEST_CASE("one drawn run in eight has lasting partial faults, and demands servic
   for (uint64_t seed = 1; seed <= 400; ++seed) {
     const Scenario scenario = draw_scenario(seed);
     if (scenario.expect.service.empty() || scenario.workload.front().rate > 0) continue;  // a storm
-    if (is_themed_seed(seed)) continue;
+    if (is_themed_seed(seed) || is_network_seed(seed)) continue;
     ++runs;
     const size_t partial =
         scenario.faults.size() - (scenario.faults.back().victim == "metadata:relay" ? 1 : 0);

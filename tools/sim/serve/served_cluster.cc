@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "sim/run/cluster/cabling.h"
 #include "sim/run/scenario/node_sets.h"
-#include "sim/world/fabric.h"
 
 namespace dogfs::tool {
 namespace {
@@ -59,6 +59,7 @@ Result<sim::Scenario> as_served(sim::Scenario scenario) {
                        .within_budget = scenario.within_budget};
   // These need operators.
   served.cluster.groups = {};
+  served.cluster.successors = 0;
   served.cluster.security = sim::Security::kOff;
   served.cluster.users = false;
   for (auto* faults : {&served.faults, &served.lasting})
@@ -135,12 +136,7 @@ void ServedCluster::begin_faults(bool drawn) {
     endless_.emplace(world, stage_->injector);
     return;
   }
-  sim::NetworkOptions network;
-  network.latency_max = scenario.cluster.latency_max;
-  network.timeout = scenario.cluster.connection_timeout;
-  world.fabric().set_options(network);
-  for (const auto& [from, to] : sim::distant_pairs(scenario))
-    world.fabric().set_distance(world.host(from), world.host(to), scenario.cluster.site_latency);
+  sim::lay_cables(world, scenario);
   stage_->injector.start();
   world.after(std::max<Duration>(0s, Instant(scenario.faults_until) - world.now()),
               [this] { stage_->injector.heal(); });

@@ -4,6 +4,7 @@
 // cluster and the steps are drawn from the seed. README.md says what each drill demands.
 
 #include <cstdint>
+#include <optional>
 
 #include "sim/run/runner/run.h"
 
@@ -29,6 +30,12 @@ RunResult run_clock_drill(uint64_t seed, bool secure, const RunOptions& options)
 RunResult run_memory_drill(uint64_t seed, bool secure, const RunOptions& options);
 // Upgrades a chunk server with a flat directory, cuts the migration, and counts reads of starts.
 RunResult run_large_disk_drill(uint64_t seed, const RunOptions& options);
+// Transfers files over a narrow link, and counts the bytes on the wire. Without a network it draws
+// one.
+RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape> network,
+                         const RunOptions& options);
+// Reads replicated files in a cluster of several sites, and counts the bytes between the sites.
+RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options);
 
 // The drill that the scenario names.
 RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& options);

@@ -65,6 +65,8 @@ RunResult run_drill(const Scenario& scenario, uint64_t seed, const RunOptions& o
     case Drill::kClock: return run_clock_drill(seed, secure, options);
     case Drill::kMemory: return run_memory_drill(seed, secure, options);
     case Drill::kLargeDisk: return run_large_disk_drill(seed, options);
+    case Drill::kWire: return run_wire_drill(seed, secure, scenario.cluster.network, options);
+    case Drill::kSites: return run_sites_drill(seed, secure, options);
     case Drill::kNone: break;
   }
   return {};

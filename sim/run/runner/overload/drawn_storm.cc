@@ -59,6 +59,7 @@ Scenario draw_storm_scenario(uint64_t seed) {
   scenario.cluster.chunk = 3;
   scenario.cluster.policy = "rep-3";
   scenario.cluster.processor_slowdown = kStormSlowdown;
+  scenario.cluster.tick = 50ms;  // heartbeats, too, are so much more costly
   const bool surge = seed / 20 % 2 == 0;
   scenario.faults_until =
       kStormBegins + std::chrono::milliseconds(random.between(surge ? 7000 : 1000, 8000));

@@ -90,6 +90,7 @@ Scenario draw_corner_scenario(uint64_t seed) {
   scenario.faults_until = kCornersEnd;
   scenario.until = kCornersEnd + 2s;
   scenario.expect.operations_min = 300;
+  scenario.cluster.tick = kSequenceTick;
   scenario.cluster.chunk = 3;
   scenario.cluster.policy = "rep-3";
   scenario.cluster.buggify = random.chance(1, 2);

@@ -12,6 +12,7 @@
 #include "sim/run/faults/drawn_victims.h"
 #include "sim/run/faults/sequence.h"
 #include "sim/run/runner/overload/drawn_storm.h"
+#include "sim/run/runner/service/drawn_network.h"
 #include "sim/run/runner/service/drawn_service.h"
 #include "sim/run/runner/swarm/drawn_corners.h"
 #include "sim/run/runner/swarm/reserved_seeds.h"
@@ -168,6 +169,10 @@ const Trouble kTroubles[] = {
     {FaultKind::kWallClock, "metadata:leader", 2, 0s, 0s, 1, kHourMs, 3},
     {FaultKind::kDeadDisk, "chunk:damaged", 1, 0s, 0s, 0, 0, 6},
     {FaultKind::kMissingMount, "chunk:any", 3, 500ms, 8s, 0, 0, 4},
+    {FaultKind::kBandwidth, "client:any", 2, 2s, 10s, 64 << 10, 1 << 20, 1},
+    {FaultKind::kMtu, "chunk:any", 1, 10s, 16s, 576, 1499, 2},
+    {FaultKind::kSlowNames, "chunk:any", 2, 2s, 8s, 500, 5000, 1},
+    {FaultKind::kNewAddress, "chunk:any", 2, 500ms, 6s, 0, 0, 1},
 };
 
 Direction draw_direction(Random& random) {
@@ -198,10 +203,13 @@ void draw_trouble(const Trouble& trouble, Random random, std::vector<Fault>& fau
   }
 }
 
+// The sequences that aim at elections need their own tick.
 void draw_sequence(Random random, Scenario& scenario) {
   if (scenario.cluster.metadata < 3) return;
   Sequence sequence(random.fork("steps"), kFaultsFrom + 1s, kFaultsUntil - 15s, scenario.faults);
-  switch (random.below(10)) {
+  const uint64_t kind = random.below(10);
+  if (kind == 0 || kind == 2 || kind == 3 || kind == 7) scenario.cluster.tick = kSequenceTick;
+  switch (kind) {
     case 0: return sequence.vote_on_a_hung_disk();
     case 1: return sequence.return_with_a_blank_disk();
     case 2: return sequence.leaders_come_and_go();
@@ -434,7 +442,7 @@ Drill drill_in_turn(uint64_t seed) {
   constexpr std::pair<Drill, uint64_t> kTurns[] = {
       {Drill::kMaintenance, 9}, {Drill::kRollback, 3},  {Drill::kRecovery, 3}, {Drill::kOrphans, 4},
       {Drill::kLayout, 3},      {Drill::kLostGroup, 2}, {Drill::kBacklog, 2},  {Drill::kClock, 2},
-      {Drill::kMemory, 2},      {Drill::kLargeDisk, 2}};
+      {Drill::kMemory, 2},      {Drill::kLargeDisk, 2}, {Drill::kWire, 3},     {Drill::kSites, 2}};
   uint64_t turn = seed % kDrillTurns * 10 % kDrillTurns;  // neighbours get different drills
   for (const auto& [drill, turns] : kTurns) {
     if (turn < turns) return drill;
@@ -470,6 +478,11 @@ Scenario draw_unreserved_scenario(uint64_t seed) {
   if (is_aging_seed(seed)) return draw_aging_scenario(seed);
   if (is_corner_seed(seed)) return draw_corner_scenario(seed);
   if (is_service_seed(seed) || is_themed_seed(seed)) return draw_service_scenario(seed);
+  if (is_network_seed(seed)) {
+    Scenario scenario = draw_network_scenario(seed);
+    scenario.drill = drill_in_turn(seed);
+    return scenario;
+  }
   Scenario scenario = draw_swarm_scenario(seed);
   for (const WorkloadKind& kind : workload_kinds())
     if (kind.redraw != nullptr) kind.redraw(seed, scenario);
@@ -502,6 +515,7 @@ Scenario draw_swarm_scenario(uint64_t seed) {
   scenario.until = 60s;
   scenario.expect.operations_min = 300;
   scenario.cluster = draw_cluster(random.fork("cluster"));
+  if (random.fork("network").chance(1, 8)) scenario.cluster.network = *parse_network("data-centre");
   if (random.fork("disks").chance(1, 3)) scenario.cluster.disks = 2;
   if (random.fork("scrub").chance(1, 2)) scenario.cluster.scrub_bytes_per_second = 1 << 20;
   draw_operator(random.fork("operator"), scenario);

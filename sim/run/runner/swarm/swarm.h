@@ -12,7 +12,7 @@
 
 namespace dogfs::sim {
 
-// A storm (../overload), a run for the oracle of service (../service), a run for corners
+// A storm (../overload), a run for service or a network (../service), a run for corners
 // (drawn_corners.h), or else draw_swarm_scenario() as the workloads redraw it.
 Scenario draw_scenario(uint64_t seed);
 Scenario draw_swarm_scenario(uint64_t seed);

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/limits.h"
+#include "sim/run/scenario/named_networks.h"
 #include "sim/run/scenario/node_sets.h"
 
 namespace dogfs::sim {
@@ -127,6 +128,12 @@ void Fields::sizes(const char* name, uint64_t& least, uint64_t& most) {
   copy(name, texts);
   least = size_of(texts.at(0));
   most = size_of(texts.at(1));
+}
+
+void Fields::bit_rate(const char* name, uint64_t& bits_per_second) {
+  std::string text = bit_rate_text(bits_per_second);
+  copy(name, text);
+  bits_per_second = bit_rate_of(text);
 }
 
 void Fields::milliseconds(const char* name, uint64_t& value) {

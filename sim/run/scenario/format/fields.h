@@ -46,6 +46,8 @@ class Fields {
   void size(const char* name, uint64_t& bytes);
   void size(const char* name, uint32_t& bytes);
   void sizes(const char* name, uint64_t& least, uint64_t& most);
+  // Written as "10Mbit".
+  void bit_rate(const char* name, uint64_t& bits_per_second);
   // Written as a duration.
   void milliseconds(const char* name, uint64_t& value);
   // The same, with a minus sign if `negative`.

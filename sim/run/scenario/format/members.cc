@@ -19,6 +19,8 @@ void cluster_members(Fields field, ClusterShape& shape) {
   field("policy", shape.policy);
   field("newcomers", shape.newcomers);
   field("newcomers_at", shape.newcomers_at);
+  field("successors", shape.successors);
+  field("numeric_addresses", shape.numeric_addresses);
   field("disks", shape.disks);
   field("uneven_disks", shape.uneven_disks);
   field("zones", shape.zones);
@@ -55,6 +57,15 @@ void cluster_members(Fields field, ClusterShape& shape) {
   field.size("compaction", shape.compaction_bytes_per_second);
   field("compact_after", shape.compact_after);
   field("buggify", shape.buggify);
+}
+
+void network_members(Fields field, NetworkShape& network) {
+  field.bit_rate("client_rate", network.client_bits_per_second);
+  field("client_round_trip", network.client_round_trip);
+  field.bit_rate("server_rate", network.server_bits_per_second);
+  field("sites", network.sites);
+  field("site_round_trip", network.site_round_trip);
+  field("queue", network.queue);
 }
 
 void site_members(Fields field, NetworkSite& site) {
@@ -229,9 +240,9 @@ void title_members(Fields field, Scenario& scenario) {
 }
 
 void course_members(Fields field, Scenario& scenario) {
-  constexpr std::string_view kDrills[] = {"",        "maintenance", "rollback",   "recovery",
-                                          "orphans", "backlog",     "lost_group", "clock",
-                                          "memory",  "large_disk",  "layout"};
+  constexpr std::string_view kDrills[] = {
+      "",      "maintenance", "rollback",   "recovery", "orphans", "backlog", "lost_group",
+      "clock", "memory",      "large_disk", "layout",   "wire",    "sites"};
   field("budget", scenario.within_budget);
   field("operator_every", scenario.operator_every);
   field("drain_every", scenario.drain_every);
@@ -265,6 +276,9 @@ constexpr FaultForm kFaultForms[] = {
     {FaultKind::kPacketLoss, "packet_loss"},
     {FaultKind::kBandwidth, "bandwidth"},
     {FaultKind::kCorruption, "corruption"},
+    {FaultKind::kMtu, "mtu"},
+    {FaultKind::kSlowNames, "slow_names"},
+    {FaultKind::kNewAddress, "new_address"},
     {FaultKind::kUpgrade, "upgrade"},
     {FaultKind::kRollBack, "roll_back"},
     {FaultKind::kAdminUpgrade, "admin"},
@@ -289,7 +303,8 @@ const FaultForm& form_of(FaultKind kind) {
 
 bool has_details(FaultKind kind) {
   return kind != FaultKind::kKill && kind != FaultKind::kPowerLoss && kind != FaultKind::kPause &&
-         kind != FaultKind::kReset && kind != FaultKind::kAdminUpgrade && !changes_build(kind);
+         kind != FaultKind::kReset && kind != FaultKind::kAdminUpgrade &&
+         kind != FaultKind::kNewAddress && !changes_build(kind);
 }
 
 // Those of the object that the key of a fault names.
@@ -302,11 +317,13 @@ void detail_members(Fields field, Fault& fault) {
   }
   field.nodes("node", fault.victim);
   if (fault.kind == FaultKind::kSlowProcessor) return field("factor", fault.amount);
+  if (fault.kind == FaultKind::kSlowNames) return field.milliseconds("delay", fault.amount);
   if (degrades_links(fault.kind)) {
     field.nodes("peer", fault.peer);
     field.choice("direction", fault.direction, kDirections);
     if (fault.kind == FaultKind::kClog) return field.milliseconds("latency", fault.amount);
     if (fault.kind == FaultKind::kBandwidth) return field.size("per_second", fault.amount);
+    if (fault.kind == FaultKind::kMtu) return field("bytes", fault.amount);
     return field.share("share", fault.amount);
   }
   if (fault.kind == FaultKind::kWallClock)
@@ -386,10 +403,43 @@ ordered_json fault_json(const Fault& fault, bool lasting) {
   ordered_json out = ordered_json::object();
   if (!lasting) out["at"] = duration_text(fault.at);
   if (has_details(fault.kind))
-    out[form.key] =
-        written(detail_members, fault, {"fault", "latency", "jump", "share", "per_second"}, usual);
+    out[form.key] = written(detail_members, fault,
+                            {"fault", "latency", "jump", "share", "per_second", "delay"}, usual);
   out.update(written(fault_members, fault, {"admin"}, usual));
   return out;
+}
+
+ClusterShape cluster_from(const ordered_json& from) {
+  ClusterShape shape = from.value("settings", "") == "product" ? product_shape() : ClusterShape();
+  cluster_members(Fields::reading(from), shape);
+  for (const ordered_json& site : from.value("sites", ordered_json::array()))
+    site_members(Fields::reading(site), shape.sites.emplace_back());
+  if (!from.contains("network")) return shape;
+  if (const ordered_json& network = from.at("network"); network.is_string())
+    shape.network = parse_network(network.get<std::string>()).value();
+  else
+    network_members(Fields::reading(network), shape.network.emplace());
+  return shape;
+}
+
+ordered_json network_json(const NetworkShape& network) {
+  for (const NamedNetwork& named : named_networks())
+    if (named.shape == network) return std::string(named.name);
+  return written(network_members, network, {});
+}
+
+void write_cluster(const Scenario& scenario, ordered_json& file) {
+  const ClusterShape& shape = scenario.cluster;
+  Scenario usual;
+  if (!shape.scaled) usual.cluster = product_shape();
+  file["cluster"] = written(cluster_members, shape, {"metadata", "chunk", "policy"}, usual.cluster);
+  if (!shape.scaled) file["cluster"]["settings"] = "product";
+  if (shape.network) file["cluster"]["network"] = network_json(*shape.network);
+  for (const NetworkSite& site : shape.sites)
+    file["cluster"]["sites"].push_back(written(site_members, site, {}));
+  if (shape.groups.count > 1) file["groups"] = written(group_members, shape.groups, {});
+  if (!written(security_members, scenario, {}, usual).empty())
+    file["security"] = written(security_members, scenario, {"mode"}, usual);
 }
 
 void write_clients(const Scenario& scenario, ordered_json& file) {
@@ -415,9 +465,7 @@ Scenario scenario_from(const ordered_json& file) {
   course_members(Fields::reading(file), scenario);
   if (!file.contains("faults_until"))
     scenario.faults_until = std::min(scenario.faults_until, scenario.until);
-  read_member(file, "cluster", cluster_members, scenario.cluster);
-  for (const ordered_json& site : list(file.at("cluster"), "sites"))
-    site_members(Fields::reading(site), scenario.cluster.sites.emplace_back());
+  scenario.cluster = cluster_from(file.at("cluster"));
   read_member(file, "groups", group_members, scenario.cluster.groups);
   read_member(file, "aging", aging_members, scenario.aging);
   read_member(file, "security", security_members, scenario);
@@ -443,13 +491,7 @@ Scenario scenario_from(const ordered_json& file) {
 
 ordered_json json_of(const Scenario& scenario) {
   ordered_json file = written(title_members, scenario, {"name"});
-  file["cluster"] = written(cluster_members, scenario.cluster, {"metadata", "chunk", "policy"});
-  for (const NetworkSite& site : scenario.cluster.sites)
-    file["cluster"]["sites"].push_back(written(site_members, site, {}));
-  if (scenario.cluster.groups.count > 1)
-    file["groups"] = written(group_members, scenario.cluster.groups, {});
-  if (!written(security_members, scenario, {}).empty())
-    file["security"] = written(security_members, scenario, {"mode"});
+  write_cluster(scenario, file);
   write_clients(scenario, file);
   if (scenario.aging.files > 0) file["aging"] = written(aging_members, scenario.aging, {});
   file["faults"] = ordered_json::array();

@@ -1,5 +1,6 @@
 #include "sim/run/scenario/format/scenario_json.h"
 
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "sim/run/scenario/format/json_layout.h"
@@ -12,6 +13,22 @@ namespace dogfs::sim {
 
 using nlohmann::json;
 
+namespace {
+
+// The schema leaves the names to the table of networks.
+std::optional<Mismatch> find_unknown_network(const json& cluster) {
+  if (!cluster.contains("network") || !cluster.at("network").is_string()) return std::nullopt;
+  const auto text = cluster.at("network").get<std::string>();
+  if (parse_network(text)) return std::nullopt;
+  std::vector<std::string> names;
+  for (const NamedNetwork& network : named_networks()) names.emplace_back(network.name);
+  return Mismatch{"$.cluster.network",
+                  fmt::format("{}, or a text such as \"10Mbit/40ms\"", fmt::join(names, ", ")),
+                  fmt::format("{:?}", text), did_you_mean(text, names)};
+}
+
+}  // namespace
+
 Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
   const auto parsed = read_json(text);
   if (!parsed) return fail(Code::kInvalid, "{}: {}", name, parsed.error().message);
@@ -21,6 +38,7 @@ Result<Scenario> parse_scenario(std::string_view text, std::string_view name) {
   };
   static const json kSchema = json::parse(scenario_schema());
   if (const auto mismatch = find_mismatch(*parsed, kSchema)) return refuse(*mismatch);
+  if (const auto mismatch = find_unknown_network(parsed->at("cluster"))) return refuse(*mismatch);
   Scenario scenario = scenario_from(nlohmann::ordered_json(*parsed));
   if (const auto mismatch = find_nonsense(scenario)) return refuse(*mismatch);
   return scenario;

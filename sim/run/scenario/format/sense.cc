@@ -20,6 +20,8 @@ class Sense {
 
   std::optional<Mismatch> find() const {
     if (auto found = cluster()) return found;
+    if (auto found = network()) return found;
+    if (auto found = successors()) return found;
     if (auto found = older_build()) return found;
     if (auto found = find_mistake_in_sites(scenario_)) return found;
     for (size_t i = 0; i < scenario_.workload.size(); ++i)
@@ -72,6 +74,28 @@ class Sense {
     if (shape.groups.upgrade_at && (shape.version || shape.groups.count == 1))
       return Mismatch{"$.groups.upgrade_at", "several groups and no cluster.version beside it",
                       "one group, or a version"};
+    return std::nullopt;
+  }
+  std::optional<Mismatch> network() const {
+    const NetworkShape shape = scenario_.cluster.network.value_or(NetworkShape());
+    if (shape.site_round_trip > 0s && shape.sites < 2)
+      return Mismatch{"$.cluster.network.site_round_trip", "two or more sites beside it", "one"};
+    if (shape.queue < 1ms || shape.queue > 60s)
+      return Mismatch{"$.cluster.network.queue", "1ms to 1m", shape.queue < 1ms ? "less" : "more"};
+    return std::nullopt;
+  }
+  std::optional<Mismatch> successors() const {
+    const ClusterShape& shape = scenario_.cluster;
+    const std::string path = "$.cluster.successors";
+    if (shape.successors == 0) return std::nullopt;
+    if (shape.successors > shape.metadata)
+      return Mismatch{path, fmt::format("at most {}, one for each metadata server", shape.metadata),
+                      std::to_string(shape.successors)};
+    if (scenario_.operator_every > 0s || shape.groups.count > 1)
+      return Mismatch{path, "no operator_every or groups beside it", "some",
+                      "their operators would bring the replaced servers back"};
+    if (shape.newcomers_at >= scenario_.until)
+      return Mismatch{path, "a newcomers_at before until", "a later one"};
     return std::nullopt;
   }
   // The lowest cluster version at which the scenario's clients and operators can work.

@@ -8,6 +8,7 @@
 #include "sim/check/storage/shard_place.h"
 #include "sim/run/cluster/census_taker.h"
 #include "sim/run/cluster/cluster.h"
+#include "sim/run/cluster/server_settings.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -102,7 +103,7 @@ void ScrubTrial::begin(uint64_t scrub_bytes_per_second) {
   }
   spoiled_ = unfound_.size();
   judging += std::ssize(erring_paths_) * kUnreadableJudgedWithin;
-  limit_ = std::max(Cluster::kScrubEvery, pass) + pass + judging + kRecordedWithin;
+  limit_ = std::max(kScaledScrubEvery, pass) + pass + judging + kRecordedWithin;
 }
 
 void ScrubTrial::verify() {
@@ -132,14 +133,17 @@ void ScrubTrial::count(Tally& tally) const {
 }
 
 WorkloadKind scrub_workload() {
-  return {
-      .name = "the scrubs",
-      .is_in = [](const Scenario& scenario) { return scenario.cluster.scrub_bytes_per_second > 0; },
-      .make = make_workload<ScrubTrial>,
-      .verifies = "the scrub ended",
-      .verified_within = 24h,  // the trial has its own limit
-      .figures = {"scrub_shards_found", "passing_read_errors"},
-      .floors = {{"scrub_shards_found", 187}, {"passing_read_errors", 160}}};
+  return {.name = "the scrubs",
+          // The product's next pass would come a day later.
+          .is_in =
+              [](const Scenario& scenario) {
+                return scenario.cluster.scrub_bytes_per_second > 0 && scenario.cluster.scaled;
+              },
+          .make = make_workload<ScrubTrial>,
+          .verifies = "the scrub ended",
+          .verified_within = 24h,  // the trial has its own limit
+          .figures = {"scrub_shards_found", "passing_read_errors"},
+          .floors = {{"scrub_shards_found", 187}, {"passing_read_errors", 160}}};
 }
 
 }  // namespace dogfs::sim

@@ -1,0 +1,17 @@
+#pragma once
+// The settings of simulated servers: the product's defaults, and what a ClusterShape changes. With
+// product_shape() nothing is changed. Identities and addresses are left to the Cluster. Pure.
+
+#include "nodes/chunk/chunk_node.h"
+#include "nodes/metadata/metadata_node.h"
+#include "sim/run/scenario/scenario.h"
+
+namespace dogfs::sim {
+
+// From the beginning of one pass to the next, with ClusterShape::scaled.
+inline constexpr Duration kScaledScrubEvery = 12s;
+
+nodes::MetadataNodeOptions metadata_settings(const ClusterShape& shape);
+nodes::ChunkNodeOptions chunk_settings(const ClusterShape& shape);
+
+}  // namespace dogfs::sim
