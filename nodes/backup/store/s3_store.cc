@@ -8,16 +8,17 @@
 #include "core/env/compute.h"
 #include "core/env/env.h"
 #include "core/namespace/api/path.h"
+#include "core/rpc/waits.h"
 #include "core/s3/answers.h"
 #include "core/s3/checksums/digest.h"
 
 namespace dogfs::backup {
 namespace {
 
-constexpr Duration kFirstAnswerLimit = 20s;
-constexpr Duration kStoreAnswerLimit = 300s;
-constexpr Duration kFirstAnswerPatience = 2s;
-constexpr Duration kStorePatience = 60s;
+constexpr Duration kFirstAnswerLimit = waits::kHttpFirstAnswer;
+constexpr Duration kStoreAnswerLimit = waits::kBackupStore;
+constexpr Duration kFirstAnswerPatience = waits::kAnswer;
+constexpr Duration kStorePatience = waits::kHttpSilence;
 
 // kUnavailable: the same request may succeed later.
 Error refusal_of_store(const nodes::S3Request& request, const nodes::S3Answer& answer) {

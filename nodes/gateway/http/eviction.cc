@@ -102,6 +102,9 @@ void evict_slow_for_claim(std::span<Occupant> occupants, const MemoryBudget::Cla
   Holdings holdings(occupants);
   const uint64_t bytes = std::min(claim.missing, holdings.returning + 1);
   holdings.evict_until(occupants, bytes, [&](const Occupant& occupant) {
+    if (occupant.tenant == claim.tenant && !claim.tenant.anonymous() &&
+        occupant.crawl_lag < kSlowAfter)
+      return false;
     return lags(occupant, kSlowAfter) &&
            holdings.usage.load(occupant.tenant) >= holdings.usage.load(claim.tenant);
   });

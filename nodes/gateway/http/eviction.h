@@ -20,6 +20,7 @@ struct Occupant {
   bool in_request = false;              // false: it is idle, or its headers are incomplete
   bool evicted = false;                 // it is closed, and its memory will come back
   bool yielding = false;                // its memory will come back soon without an eviction
+  Duration crawl_lag{};  // like `lag`, behind a rate that even a crowded narrow link gives
 };
 
 // Marks connections until `limit` are left, as far as the rules allow. Gives the tenant that has
@@ -29,7 +30,8 @@ std::optional<Tenant> evict_for_connections(std::span<Occupant> occupants, size_
 // Marks connections of heavier tenants until the claim can be met, as far as the rules allow.
 void evict_for_claim(std::span<Occupant> occupants, const MemoryBudget::Claim& claim,
                      Duration waited);
-// Marks one slow connection, which may be the claimant's own, unless the claim will be met.
+// Marks one slow connection, unless the claim will be met. The claimant's own connection is marked
+// only if it hardly moves: the waiting request would share its narrow link.
 void evict_slow_for_claim(std::span<Occupant> occupants, const MemoryBudget::Claim& claim);
 
 // Marks connections whose answers wait for their clients, until so many charged bytes come back.

@@ -13,6 +13,7 @@
 #include "core/base/mutation.h"
 #include "core/env/deadline.h"
 #include "core/http/date.h"
+#include "core/rpc/waits.h"
 #include "nodes/gateway/http/request_codec.h"
 
 namespace dogfs::nodes {
@@ -23,13 +24,11 @@ namespace beast_http = boost::beast::http;
 constexpr size_t kReadBytes = 2 * limits::kMiB;        // of a body; a put encodes as much at once
 constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // as much as Beast gives
 constexpr uint64_t kModestRate = 64 * limits::kKiB;    // bytes a second
+constexpr uint64_t kCrawlRate = 2 * limits::kKiB;      // a hundred transfers on 2 Mbit/s
 constexpr size_t kHeadReadBytes = 4 * limits::kKiB;
 // The rest of a body is read and dropped, so that the client sees the answer before the end.
 constexpr uint64_t kDroppedMax = 64 * limits::kMiB;
-constexpr Duration kDropLimit = 2s;
-// For a client that takes no byte of an answer. TCP shows progress only in steps of 64 KiB or more,
-// so a slow reader looks like a reader that pauses.
-constexpr Duration kAnswerPause = 1h;
+constexpr Duration kAnswerPause = waits::kHttpReader;
 constexpr Duration kStuckAfter = 2s;                   // a write, though there seemed to be room
 constexpr uint64_t kUnflushedMax = 64 * limits::kKiB;  // fits a client's receive buffer
 
@@ -114,7 +113,7 @@ class HttpConnection::ClientWait {
     if (connection_.memory_) connection_.memory_->assign(connection_.request_.tenant());
   }
   ~ClientWait() {
-    connection_.lag_ += connection_.env_.now() - *connection_.waits_since_;
+    connection_.moved(0);
     connection_.waits_since_.reset();
   }
   ClientWait(const ClientWait&) = delete;
@@ -146,6 +145,7 @@ HttpConnection::~HttpConnection() {
 Occupant HttpConnection::occupant() const {
   Occupant occupant{.tenant = memory_ ? request_.tenant() : tenant_, .evicted = evicted_.is_set()};
   if (waits_since_) occupant.lag = lag_ + (env_.now() - *waits_since_);
+  if (waits_since_) occupant.crawl_lag = crawl_lag_ + (env_.now() - *waits_since_);
   occupant.in_request = memory_ || awaits_room_;
   if (!memory_) return occupant;
   const bool stuck = waits_since_ && !awaits_room_ && env_.now() - *waits_since_ >= kStuckAfter;
@@ -171,8 +171,14 @@ Task<> HttpConnection::hold(Duration time) {
 }
 
 void HttpConnection::moved(uint64_t bytes) {
-  if (waits_since_) lag_ += env_.now() - *std::exchange(waits_since_, env_.now());
-  lag_ -= std::min<Duration>(lag_, std::chrono::microseconds(bytes * 1'000'000 / kModestRate));
+  const Instant now = env_.now();
+  const Duration waited = waits_since_ ? now - *std::exchange(waits_since_, now) : Duration();
+  const auto behind = [&](Duration lag, uint64_t rate) {
+    return std::max<Duration>(lag + waited - std::chrono::microseconds(bytes * 1'000'000 / rate),
+                              {});
+  };
+  lag_ = behind(lag_, kModestRate);
+  crawl_lag_ = behind(crawl_lag_, kCrawlRate);
 }
 
 Task<> HttpConnection::run() {
@@ -263,6 +269,7 @@ void HttpConnection::begin_request(HttpRequest request) {
   answer_left_ = 0;
   if (input_->buffer.size() == 0) unflushed_ = 0;
   lag_ = {};
+  crawl_lag_ = {};
   const int64_t now = env_.wall_now().nanoseconds;
   add_header("date", http::http_date(now / 1'000'000'000));
   add_header("x-amz-request-id", fmt::format("{:016X}", request_.number));
@@ -517,8 +524,9 @@ Result<void> HttpConnection::check_rate(uint64_t bytes) {
 Task<bool> HttpConnection::drop_body() {
   if (body_ended_) co_return true;
   if (awaits_continue_) co_return false;
-  const Deadline limit(env_, stream_, kDropLimit);
   for (uint64_t dropped = 0; !body_ended_ && dropped < kDroppedMax;) {
+    // A client that has sent on after the answer probably reads only when all is sent.
+    const Deadline limit(env_, stream_, dropped == 0 ? waits::kAnswer : waits::kConnectionSilence);
     const auto bytes = co_await read(kChunkReadBytes / 4);
     if (!bytes) co_return false;
     dropped += bytes->size();

@@ -88,6 +88,7 @@ class HttpConnection final : public HttpExchange {
   std::optional<MemoryBudget::Share> memory_;  // while the handler runs
   std::optional<Instant> waits_since_;         // for the client
   Duration lag_{};                             // of the client, behind the modest rate
+  Duration crawl_lag_{};  // likewise, behind the rate of a transfer that still moves
 };
 
 }  // namespace dogfs::nodes

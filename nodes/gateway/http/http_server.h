@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/env/env.h"
 #include "core/env/nursery.h"
+#include "core/rpc/waits.h"
 #include "nodes/gateway/http/http_exchange.h"
 #include "nodes/gateway/http/trusted_proxies.h"
 
@@ -21,9 +22,9 @@ namespace dogfs::nodes {
 struct HttpBounds {
   size_t connections = 1000;
   size_t header_bytes = 16 * limits::kKiB;  // S3 allows 8 KiB; presigned URLs are longer
-  Duration idle = 60s;                      // between two requests
-  Duration header = 30s;                    // from a request's first byte to the end of its headers
-  Duration pause = 60s;                     // without a byte of a request's body
+  Duration idle = waits::kHttpSilence;      // between two requests
+  Duration header = waits::kHttpHead;       // from a request's first byte to the end of its headers
+  Duration pause = waits::kHttpSilence;     // without a byte of a request's body
   uint64_t body_rate = limits::kKiB;        // bytes a second, on average, from the first pause on
   uint64_t memory = 144 * limits::kMiB;     // that all requests hold together (memory_budget.h)
 };

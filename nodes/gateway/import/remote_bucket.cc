@@ -5,12 +5,13 @@
 #include "core/base/backoff.h"
 #include "core/http/date.h"
 #include "core/namespace/api/path.h"
+#include "core/rpc/waits.h"
 #include "nodes/gateway/objects/object_labels.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kAnswerLimit = 60s;
+constexpr Duration kAnswerLimit = waits::kHttpSilence;
 constexpr uint64_t kRangeBytes = 8 * limits::kMiB;
 constexpr size_t kErrorBytesMax = 64 * limits::kKiB;  // a longer body is no error document
 constexpr int kAttemptsMax = 4;                       // of a request that fails

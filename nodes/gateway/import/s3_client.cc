@@ -10,10 +10,10 @@
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
 
-#include "core/env/deadline.h"
 #include "core/http/date.h"
 #include "core/s3/checksums/digest.h"
 #include "core/s3/signature.h"
+#include "nodes/gateway/http/patient_stream.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -98,7 +98,7 @@ std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::stri
 
 Task<Result<void>> S3Client::connect() {
   if (connection_) co_return Result<void>();
-  auto stream = co_await within(env_, limit_, env_.network().connect(endpoint_.address));
+  auto stream = co_await connect_patiently(env_, endpoint_.address, limit_);
   if (!stream)
     co_return fail(Code::kUnavailable, "{} does not answer: {}", endpoint_.address.to_string(),
                    stream.error().message);
@@ -133,19 +133,20 @@ Task<Result<S3Answer>> S3Client::exchange(S3Request request) {
   parser.body_limit(answer_max_);
   parser.header_limit(kAnswerHeadBytesMax);
   parser.skip(request.method == "HEAD");
-  const Deadline deadline(env_, connection.stream, limit_);
+  PatientStream stream(env_, connection.stream, limit_);
   const auto broken = [&](std::string_view reason) {
-    connection.stale = !deadline.expired() && !parser.got_some();
-    return fail(Code::kUnknown, "{} {}; the request may have taken effect",
-                endpoint_.address.to_string(), deadline.expired() ? "takes too long" : reason);
+    connection.stale = !stream.expired() && !parser.got_some();
+    return fail(
+        Code::kUnknown, "{} {}; the request may have taken effect", endpoint_.address.to_string(),
+        stream.expired() ? fmt::format("was silent for {} s", limit_ / 1s) : std::string(reason));
   };
   const std::array buffers = {asio::const_buffer(head.data(), head.size()),
                               asio::const_buffer(request.body.data(), request.body.size())};
-  const auto [not_sent, sent] = co_await asio::async_write(connection.stream, buffers, kTuple);
-  if (not_sent && (request.body.size() <= kBodySentAtOnceBytes || deadline.expired()))
+  const auto [not_sent, sent] = co_await asio::async_write(stream, buffers, kTuple);
+  if (not_sent && (request.body.size() <= kBodySentAtOnceBytes || stream.expired()))
     co_return broken("closed the connection");
   const auto [error, read] =
-      co_await beast_http::async_read(connection.stream, connection.buffer, parser, kTuple);
+      co_await beast_http::async_read(stream, connection.buffer, parser, kTuple);
   if (not_sent && (error || parser.get().result_int() < 300))
     co_return broken("closed the connection");
   if (error) co_return broken("did not send a valid HTTP answer");

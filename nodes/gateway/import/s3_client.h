@@ -46,7 +46,7 @@ std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::stri
 
 class S3Client {
  public:
-  // An answer may have `answer_max` bytes.
+  // `limit` bounds the time without a moving byte. An answer may have `answer_max` bytes.
   S3Client(Env& env, S3Endpoint endpoint, Duration limit, uint64_t answer_max);
   ~S3Client();
 

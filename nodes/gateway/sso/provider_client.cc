@@ -8,12 +8,13 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include "core/base/limits.h"
-#include "core/env/deadline.h"
+#include "core/rpc/waits.h"
+#include "nodes/gateway/http/patient_stream.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kProviderLimit = 10s;  // with the wait for a turn
+constexpr Duration kProviderLimit = waits::kIdentityProvider;
 constexpr size_t kProviderCallsMax = 8;
 constexpr uint32_t kProviderHeadBytesMax = 32 * limits::kKiB;
 constexpr size_t kProviderBodyBytesMax = 256 * limits::kKiB;
@@ -48,7 +49,7 @@ class ProviderClient::Turn {
 };
 
 Task<Result<ProviderClient::Answer>> ProviderClient::ask(oidc::ProviderRequest request) {
-  auto answer = co_await within(env_, kProviderLimit, exchange(request));
+  auto answer = co_await exchange(request);
   if (answer) co_return answer;
   co_return fail(Code::kUnavailable, "the identity provider gives no answer at {}: {}",
                  request.url.text, answer.error().message);
@@ -64,14 +65,20 @@ Task<Result<std::string>> ProviderClient::fetch(oidc::ProviderRequest request) {
 Task<Result<ProviderClient::Answer>> ProviderClient::exchange(oidc::ProviderRequest request) {
   namespace beast_http = boost::beast::http;
   constexpr auto kAsTuple = asio::as_tuple(asio::use_awaitable);
-  while (running_ == kProviderCallsMax) co_await ended_.wait();
+  for (const Instant until = env_.now() + kProviderLimit; running_ == kProviderCallsMax;)
+    if (!co_await ended_.wait_until(until))
+      co_return fail(Code::kUnavailable, "{} earlier requests still wait for it", running_);
   const Turn turn(*this);
   const oidc::Url& url = request.url;
-  CO_TRY(plain, co_await env_.network().connect({url.host, url.port}));
-  CO_TRY(stream, url.https ? tls_.secure(std::move(plain), url.host) : std::move(plain));
+  CO_TRY(plain, co_await connect_patiently(env_, {url.host, url.port}, kProviderLimit));
+  CO_TRY(secured, url.https ? tls_.secure(std::move(plain), url.host) : std::move(plain));
+  PatientStream stream(env_, secured, kProviderLimit);
+  const Error silent{Code::kUnavailable,
+                     fmt::format("it was silent for {} s", kProviderLimit / 1s)};
   const std::string text = request_text(request);
   const auto [not_sent, sent] =
       co_await asio::async_write(stream, asio::const_buffer(text.data(), text.size()), kAsTuple);
+  if (stream.expired()) co_return fail(silent);
   if (not_sent && url.https && !tls_.failure(url.host).empty())
     co_return fail(Code::kUnavailable, "TLS failed: {}; a private authority needs --oidc-ca-file",
                    tls_.failure(url.host));
@@ -85,6 +92,7 @@ Task<Result<ProviderClient::Answer>> ProviderClient::exchange(oidc::ProviderRequ
       std::get<0>(co_await beast_http::async_read_header(stream, buffer, parser, kAsTuple));
   if (!error && !parser.is_done())
     error = std::get<0>(co_await beast_http::async_read(stream, buffer, parser, kAsTuple));
+  if (error && stream.expired()) co_return fail(silent);
   if (error) co_return fail(Code::kUnavailable, "{}", error.message());
   co_return Answer{parser.get().result_int(), std::move(parser.get().body())};
 }

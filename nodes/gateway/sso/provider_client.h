@@ -1,5 +1,5 @@
 #pragma once
-// ProviderClient: HTTP requests to the identity provider, each on a connection of its own. Time,
+// ProviderClient: HTTP requests to the identity provider, each on a connection of its own. Silence,
 // size and the number of connections are bounded, and no redirect is followed. Owned by the
 // IdentityProvider; any number of calls at a time.
 
