@@ -26,6 +26,8 @@ class Outliers {
   // It is sound again after this time below half of the limit. Each relapse doubles the time.
   static constexpr Duration kSoundAfterMin = std::chrono::seconds(5);
   static constexpr Duration kSoundAfterMax = std::chrono::seconds(60);
+  // The latency of a measurement that never ends: worse than any other.
+  static constexpr Duration kEndless = std::chrono::hours(1);
 
   struct Subject {
     NodeId server;

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "core/placement/outliers.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
 
@@ -36,7 +37,9 @@ Finding slow_server(const Node& node, const proto::DiskReports& report) {
   const bool links = node.slow == Slowness::kLinks;
   const auto disk = std::ranges::find_if(report.disks, &proto::DiskReport::slow);
   std::string figures;
-  if (links && report.transfer_us > 0)
+  if (links && proto::latency_of(report.transfer_us) >= placement::Outliers::kEndless)
+    figures = " (a test transfer never ends, as when its port drops large packets)";
+  else if (links && report.transfer_us > 0)
     figures = comparison("a test transfer", report.transfer_us, report.usual_transfer_us);
   else if (links)
     figures = comparison("a round trip", report.round_trip_us, report.usual_round_trip_us);

@@ -8,6 +8,7 @@
 #include "core/env/nursery.h"
 #include "core/placement/outliers.h"
 #include "core/rpc/client.h"
+#include "core/rpc/echo.h"
 #include "core/rpc/server.h"
 #include "core/rpc/waits.h"
 
@@ -23,6 +24,7 @@ constexpr Duration kPingHoldsFor = 3s;
 }  // namespace
 
 void LinkProbes::register_with(rpc::Server& server) {
+  rpc::serve_echo(server);
   server.handle_directly(
       rpc::Method::kChunkPing,
       [](const rpc::Call& call, rpc::Responder respond) { respond(rpc::Reply{{}, call.bulk}); });
@@ -34,6 +36,7 @@ void LinkProbes::heartbeat_took(Duration time) {
 }
 
 std::optional<Duration> LinkProbes::round_trip() const {
+  if (looks_up_peers_) return std::nullopt;
   if (!quickest_peer_ || env_.now() - peer_answered_ > kPingHoldsFor) return heartbeat_;
   return std::min(heartbeat_, quickest_peer_);
 }
@@ -72,11 +75,17 @@ std::vector<Address> LinkProbes::peers() const {
 
 // The first answer ends the round.
 Task<> LinkProbes::ping_peers(Nursery& children) {
-  for (Address& peer : peers()) children.spawn(ping(std::move(peer)));
+  const std::vector<Address> chosen = peers();
+  for (const Address& peer : chosen) children.spawn(ping(peer));
+  const auto is_known = [this](const Address& peer) { return env_.network().knows(peer.host); };
+  // A slow name server says nothing about the links.
+  looks_up_peers_ = !chosen.empty() && std::ranges::none_of(chosen, is_known);
   co_await answered_.wait_for(kPingLimit);
+  looks_up_peers_ = false;
 }
 
 Task<> LinkProbes::ping(Address peer) {
+  if (!env_.network().knows(peer.host) && !co_await env_.network().resolve(peer.host)) co_return;
   const Instant begun = env_.now();
   const auto reply =
       co_await rpc_.call(std::move(peer), rpc::Method::kChunkPing, Buffer(), kPingLimit);

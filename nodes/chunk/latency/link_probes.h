@@ -31,13 +31,13 @@ class LinkProbes {
   LinkProbes(Env& env, rpc::Client& rpc, const placement::ClusterMap& map, NodeId self)
       : env_(env), rpc_(rpc), map_(map), self_(self), wanted_(env), answered_(env) {}
 
-  // Answers the pings of other servers.
+  // Answers the pings of other servers, and echoes.
   static void register_with(rpc::Server& server);
   // For ever.
   Task<> run();
   // A heartbeat was answered, or given up, after so long.
   void heartbeat_took(Duration time);
-  // Absent before the first heartbeat.
+  // Absent before the first heartbeat, and while the names of all peers are looked up.
   std::optional<Duration> round_trip() const;
   // A few chunk servers whose links are not known to be slow.
   std::vector<Address> peers() const;
@@ -55,6 +55,7 @@ class LinkProbes {
   std::optional<Duration> heartbeat_;
   std::optional<Duration> quickest_peer_;
   Instant peer_answered_;
+  bool looks_up_peers_ = false;
 };
 
 }  // namespace dogfs::nodes

@@ -12,6 +12,7 @@
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/client.h"
+#include "core/rpc/echo.h"
 #include "core/rpc/server.h"
 #include "core/rpc/waits.h"
 
@@ -30,6 +31,10 @@ constexpr Duration kQuickTrain = placement::Outliers::kMargin / 2;
 constexpr Duration kTrainsApart = 2s;
 constexpr Duration kSuspectTrainsApart = 400ms;
 constexpr Duration kTrainHoldsFor = 4s;
+// A slow train has filled its link for kTrainLasts, so this leaves 95 % of the link to others.
+constexpr Duration kSlowTrainsApart = 20 * kTrainLasts;
+constexpr int kHurriedRoundsMax = 12;  // the leader needs Outliers::kReportsMin
+constexpr Duration kPaddedPingEvery = 20s;
 
 }  // namespace
 
@@ -44,8 +49,10 @@ void TransferProbes::register_with(rpc::Server& server) {
   });
 }
 
+bool TransferProbes::has_result() const { return time_ && env_.now() <= holds_until_; }
+
 void TransferProbes::tell(proto::HeartbeatRequest& request) const {
-  if (!time_ || env_.now() - measured_ > kTrainHoldsFor) return;
+  if (!has_result()) return;
   request.set_transfer_us(proto::microseconds_of(time_));
   request.set_called_late(called_late_ && env_.now() - *called_late_ <= kTrainHoldsFor);
 }
@@ -57,12 +64,35 @@ void TransferProbes::take(const proto::HeartbeatReply& reply) {
 
 Task<> TransferProbes::run() {
   for (;;) {
-    co_await wanted_.wait();
+    co_await await_reason();
     wanted_.reset();
     co_await nursery(env_, [this](Nursery& children) { return test_peers(children); });
-    const Instant next = env_.now() + kTrainsApart;
+    co_await rest();
+  }
+}
+
+// Where large packets are dropped, a writer's report is stuck behind its shard.
+Task<> TransferProbes::await_reason() {
+  while (!co_await wanted_.wait_for(kPaddedPingEvery)) {
+    const std::vector<Address> peers = links_.peers();
+    if (peers.size() < 2) continue;
+    const auto reply = co_await rpc_.call(peers.front(), rpc::Method::kChunkPing, Buffer(),
+                                          kTrainPingLimit, rpc::echo_padding());
+    if (reply || reply.error().is(Code::kUnsupported)) continue;
+    if (co_await rpc::knock(env_, peers.front(), kTrainPingLimit)) co_return;
+  }
+}
+
+// A suspect hurries, so that no verdict rests on one train.
+Task<> TransferProbes::rest() {
+  const bool slow = has_result() && *time_ >= placement::Outliers::kMargin;
+  const Instant next = env_.now() + (slow ? kSlowTrainsApart : kTrainsApart);
+  while (env_.now() < next) {
     co_await env_.sleep(kSuspectTrainsApart);
-    while (!suspect_ && env_.now() < next) co_await env_.sleep(kSuspectTrainsApart);
+    if (!suspect_) hurried_rounds_ = 0;
+    if (!suspect_ || hurried_rounds_ == kHurriedRoundsMax) continue;
+    ++hurried_rounds_;
+    break;
   }
 }
 
@@ -80,7 +110,8 @@ Task<> TransferProbes::test_peers(Nursery& children) {
   std::erase(trains_, std::nullopt);
   if (trains_.size() < 2 && !has_quick_train()) co_return;
   time_ = *std::min_element(trains_.begin(), trains_.end());
-  measured_ = env_.now();
+  holds_until_ = env_.now() + kTrainHoldsFor;
+  if (*time_ >= placement::Outliers::kMargin) holds_until_ += kSlowTrainsApart;
 }
 
 Task<> TransferProbes::test_peer(Address peer, Buffer load) {
@@ -92,9 +123,16 @@ Task<> TransferProbes::test_peer(Address peer, Buffer load) {
 // The usual round trip is taken off each ping, so distance and a busy event loop count only as
 // often as they do for a shard. The time for the bytes and for retransmissions is left.
 Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer load) {
-  // The first ping may have to connect.
-  if (!co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(), kTrainPingLimit))
-    co_return std::nullopt;
+  // The first ping may have to connect. It gets stuck behind certificates or an earlier load.
+  const Instant asked = env_.now();
+  if (const auto first =
+          co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(), kTrainPingLimit);
+      !first) {
+    if (first.error().is(Code::kUnsupported) || env_.now() - asked < kTrainLasts)
+      co_return std::nullopt;
+    if (!co_await rpc::knock(env_, peer, kTrainPingLimit)) co_return std::nullopt;
+    co_return placement::Outliers::kEndless;
+  }
   const Instant begun = env_.now();
   std::vector<Duration> empty;
   while (std::ssize(empty) < kTrainPairs && (empty.empty() || env_.now() - begun < kTrainLasts)) {
@@ -103,6 +141,7 @@ Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer lo
       const auto reply = co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(),
                                             kTrainPingLimit, loaded ? load : Buffer());
       if (!reply && env_.now() - sent < kTrainLasts) co_return std::nullopt;
+      if (!reply && loaded) co_return placement::Outliers::kEndless;
       if (!loaded) empty.push_back(env_.now() - sent);
     }
   }

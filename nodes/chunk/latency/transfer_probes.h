@@ -1,8 +1,9 @@
 #pragma once
 // TransferProbes: how long a chunk server's own links take for a test transfer. A single ping
 // passes a link that has low bandwidth or loses packets; a train of pings with bulk bytes does not.
-// The quickest of a few peers counts. Nothing is sent until a writer calls a shard late, or the
-// leader asks. Owned by the Heartbeat, which runs run(); one thread.
+// The quickest of a few peers counts. No train is sent until a writer calls a shard late, the
+// leader asks, or an occasional padded ping gets stuck. Owned by the Heartbeat, which runs run();
+// one thread.
 
 #include <optional>
 #include <vector>
@@ -35,9 +36,12 @@ class TransferProbes {
   void take(const proto::HeartbeatReply& reply);
 
  private:
+  Task<> await_reason();
+  Task<> rest();
+  bool has_result() const;
   Task<> test_peers(Nursery& children);
   Task<> test_peer(Address peer, Buffer load);
-  // Absent: the peer does not answer.
+  // Absent: the peer does not answer. Outliers::kEndless: it answers only small packets.
   Task<std::optional<Duration>> time_train(Address peer, Buffer load);
 
   Env& env_;
@@ -47,7 +51,8 @@ class TransferProbes {
   Event train_ended_;
   std::vector<std::optional<Duration>> trains_;  // that have ended in this round
   std::optional<Duration> time_;
-  Instant measured_;
+  Instant holds_until_;
+  int hurried_rounds_ = 0;  // in a row
   std::optional<Instant> called_late_;
   bool suspect_ = false;  // says the leader
 };
