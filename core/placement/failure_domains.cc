@@ -13,6 +13,12 @@ std::string machine_of(std::string_view address) {
   return host == "localhost" || host == "[::1]" || host == "::1" ? "127.0.0.1" : host;
 }
 
+bool is_loopback_address(std::string_view address) {
+  const std::string host = machine_of(address);
+  return (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos) ||
+         host.starts_with("[::ffff:127.") || host.ends_with(".localhost");
+}
+
 FailureDomains::FailureDomains(const ClusterMap& map) {
   std::set<std::string> machines;
   for (const auto& [id, node] : map.nodes())

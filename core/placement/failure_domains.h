@@ -18,6 +18,8 @@ namespace dogfs::placement {
 
 // The host of "host:port", in lower case; "localhost" and "[::1]" are 127.0.0.1.
 std::string machine_of(std::string_view address);
+// Whether only its own machine can reach that "host:port".
+bool is_loopback_address(std::string_view address);
 
 class FailureDomains {
  public:

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/proto/chunk.pb.h"
 #include "core/proto/metadata.pb.h"
@@ -94,10 +95,29 @@ bool GroupChange::done_in(const GroupView& view) const {
   return entered && left && !view.joint;
 }
 
-GroupAdmin::GroupAdmin(Env& env, std::vector<Address> metadata, ClusterId cluster)
+GroupAdmin::GroupAdmin(Env& env, std::vector<Address> metadata, ClusterId cluster,
+                       std::shared_ptr<KnownMembers> members)
     : env_(env),
       rpc_(env, {.cluster = cluster, .node = {}, .store = {}, .credentials = {}}),
-      calls_(env, rpc_, {.servers = std::move(metadata), .refused_limit = kChangeLimit}) {}
+      probes_(env, rpc_.identity()),
+      calls_(env, rpc_,
+             {.servers = std::move(metadata),
+              .refused_limit = kChangeLimit,
+              .members = std::move(members)}) {}
+
+Task<> GroupAdmin::run() {
+  return nursery(env_, [this](Nursery& children) {
+    children.spawn(probes_.run());
+    return calls_.run();
+  });
+}
+
+Duration GroupAdmin::round_trip() const {
+  Duration longest{};
+  for (const Address& server : calls_.servers())
+    if (rpc_.is_connected(server)) longest = std::max(longest, rpc_.estimate(server).round_trip);
+  return longest;
+}
 
 // What one server says, if it leads; else `leader` is where it thinks the leader is.
 Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
@@ -107,6 +127,7 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
                                               .limit = kStatusLimit}));
   proto::MetadataStatusReply reply;
   CO_TRY_VOID(rpc::parse(answer.message, reply));
+  calls_.members()->note_use();
   leader = Address::parse(reply.leader().address()).value_or(Address());
   if (reply.role() != "leader")
     co_return fail(Code::kNotLeader, "{} is {} in term {}", address.to_string(), reply.role(),
@@ -124,6 +145,7 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
   for (const auto& row : reply.groups()) view.groups.push_back(GroupSummary::of(row));
   view.repair = proto::decode(reply.repair());
   view.master_keys = key_census_in(reply);
+  view.cut_off_gateways.assign(reply.cut_off_gateways().begin(), reply.cut_off_gateways().end());
   co_return view;
 }
 
@@ -133,7 +155,11 @@ Task<Result<GroupView>> GroupAdmin::view() {
   // Of a follower, which may not know the newest users, or of a server without a certificate yet.
   std::optional<Error> denial;
   bool admitted = false;
-  for (const Address& server : calls_.servers()) {
+  std::vector<Address> servers = calls_.members()->all();
+  std::ranges::partition(servers, [this](const Address& server) {
+    return server == calls_.leader() && rpc_.is_connected(server);
+  });
+  for (const Address& server : servers) {
     Address leader;
     view = co_await ask(server, leader);
     if (view) co_return view;

@@ -52,6 +52,7 @@ struct GroupView {
   proto::RepairReport repair;
   std::vector<GroupSummary> groups;  // of a partitioned cluster, this root group included
   KeyCensus master_keys = {};        // of the members
+  std::vector<std::string> cut_off_gateways = {};  // that reach no chunk server, as "host:port"
 
   // No change of the membership is under way.
   bool settled() const;
@@ -116,12 +117,19 @@ struct GroupChange {
 
 class GroupAdmin {
  public:
-  GroupAdmin(Env& env, std::vector<Address> metadata, ClusterId cluster);
+  // `members` as in MetadataCallOptions.
+  GroupAdmin(Env& env, std::vector<Address> metadata, ClusterId cluster,
+             std::shared_ptr<KnownMembers> members = {});
 
   // Keeps the connections; ends only by cancellation.
-  Task<> run() { return rpc_.run(); }
+  Task<> run();
   // For calls to single servers (core/rpc/telemetry_calls.h).
   rpc::Client& connections() { return rpc_; }
+  // For padded probes, which block their connections where large packets are dropped.
+  rpc::Client& probe_connections() { return probes_; }
+  std::vector<Address> servers() const { return calls_.servers(); }
+  // The longest measured round trip to a connected metadata server, with its time in queues.
+  Duration round_trip() const;
   // For calls to single metadata servers, which may go through a relay.
   Ways& ways() { return calls_.ways(); }
 
@@ -179,6 +187,7 @@ class GroupAdmin {
 
   Env& env_;
   rpc::Client rpc_;
+  rpc::Client probes_;
   MetadataCalls calls_;
 };
 

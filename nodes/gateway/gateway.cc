@@ -5,6 +5,7 @@
 #include "core/s3/address/host.h"
 #include "nodes/gateway/auth/key_dates.h"
 #include "nodes/gateway/auth/root_key/root_key_watch.h"
+#include "nodes/gateway/path_monitor.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -23,13 +24,17 @@ ClientOptions with_cache(ClientOptions options) {
   return options;
 }
 
+Task<> keep_announcing(RootKeyWatch& root_key, Result<void>& ended) {
+  ended = co_await root_key.run();
+}
+
 }  // namespace
 
 Gateway::Gateway(Env& env, GatewayOptions options)
     : env_(env),
       options_(std::move(options)),
       client_(env, with_cache(options_.client)),
-      admin_(env, options_.client.metadata, options_.client.cluster),
+      admin_(env, options_.client.metadata, options_.client.cluster, client_.members()),
       objects_(env, client_),
       access_(env, client_, objects_, options_.s3.keys, options_.sso.rules, options_.signers_clock),
       provider_(env, options_.sso),
@@ -73,14 +78,17 @@ Task<> Gateway::serve_when_ready(Nursery& children, std::unique_ptr<Listener> li
   if (env_.telemetry() != nullptr)
     children.spawn(report_key_uses(env_, client_, admin_.connections(), access_.key_uses()));
   if (options_.thread > 0) co_return co_await server_.serve(std::move(listener));
-  children.spawn(monitoring_.forward_log(fmt::format("gateway-{}", listener->address().port),
-                                         options_.client.metadata));
+  children.spawn(monitoring_.forward_log(fmt::format("gateway-{}", listener->address().port)));
   children.spawn(server_.serve(std::move(listener)));
   children.spawn(provider_.check());
   ended = co_await check_version(root_key);
   if (!ended) co_return;
   children.spawn(lifecycles_.run());
-  ended = co_await root_key.run();
+  PathMonitor paths({env_, client_, admin_, root_key, *options_.records});
+  co_await nursery(env_, [&](Nursery& watchers) {
+    watchers.spawn(paths.run());
+    return keep_announcing(root_key, ended);
+  });
 }
 
 // Waits until the cluster answers.

@@ -10,11 +10,13 @@
 #include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/gateway/objects/errors.h"
 #include "nodes/health/cluster_metrics.h"
+#include "nodes/health/paths/path_findings.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kProbeLimit = waits::kAnswer;
+constexpr int kRoundTripsOfProbe = 10;  // a new connection, a redirect, and a few questions
 constexpr size_t kWatchersMax = 1000;
 constexpr Duration kMapCountsFor = 10s;
 constexpr Duration kForwardEvery = 250ms;
@@ -90,6 +92,10 @@ Task<> Monitoring::serve(HttpExchange& exchange) {
 
 Task<Result<std::string>> Monitoring::answer_to(HttpExchange& exchange) {
   const std::string path = http::percent_decode(exchange.request().path).value_or("");
+  if ((path == "/-/ready" && parts_.records.withdrawn()) ||
+      (path == "/-/cluster" && reaches_no_chunk_server(parts_.records.paths())))
+    co_return fail(Code::kUnavailable,
+                   "this gateway reaches no chunk server; run dogfs status on its machine");
   if (path == "/-/ready") CO_TRY_VOID(co_await status());
   if (path == "/-/cluster") CO_TRY_VOID(co_await check_writable());
   if (path == "/-/live" || path == "/-/alive" || path == "/-/ready" || path == "/-/cluster")
@@ -104,9 +110,13 @@ Task<Result<std::string>> Monitoring::answer_to(HttpExchange& exchange) {
   co_return fail(Code::kNotFound, "below /-/ there are live, ready, cluster, metrics and targets");
 }
 
+Duration Monitoring::answer_limit() const {
+  return kProbeLimit + (kRoundTripsOfProbe * parts_.admin.round_trip());
+}
+
 Task<Result<ClusterStatus>> Monitoring::status() {
   auto status =
-      co_await within(parts_.env, kProbeLimit, procedures::status_with_schedules(parts_.client));
+      co_await within(parts_.env, answer_limit(), procedures::status_with_schedules(parts_.client));
   map_due_ = parts_.env.now() + kMapCountsFor;
   if (!status) co_return fail(Code::kUnavailable, "no metadata leader answers");
   map_ = status->map;
@@ -127,7 +137,7 @@ Task<Result<void>> Monitoring::authorize(HttpExchange& exchange) {
   const std::string digest =
       s3::Digest::of(s3::Algorithm::kSha256, exchange.request().peer.host + ' ' + header);
   auto checked =
-      co_await within(parts_.env, kProbeLimit, check_watcher(parts_.access, header, exchange));
+      co_await within(parts_.env, answer_limit(), check_watcher(parts_.access, header, exchange));
   const bool guessed = !checked && checked.error().is(Code::kDenied) && !header.empty() &&
                        exchange.request().note->user.empty();
   if (guessed)
@@ -170,7 +180,7 @@ Task<Result<std::string>> Monitoring::cluster_metrics() {
   CO_TRY(now, co_await status());
   CO_TRY(group, co_await parts_.admin.view());
   Metrics metrics;
-  describe_cluster(group, now, metrics);
+  describe_cluster(group, now, metrics, parts_.records.paths());
   co_return metrics.text();
 }
 
@@ -195,16 +205,18 @@ std::string Monitoring::own_metrics() const {
   return metrics.text();
 }
 
-Task<> Monitoring::forward_log(std::string name, std::vector<Address> servers) {
+Task<> Monitoring::forward_log(std::string name) {
   const Telemetry* telemetry = parts_.env.telemetry();
-  if (telemetry == nullptr || servers.empty()) co_return;
+  if (telemetry == nullptr) co_return;
   uint64_t sent = 0;
   for (size_t server = 0;;) {
     auto records = telemetry->records(sent, true, rpc::kLogRecordsPerCall);
     for (LogRecord& record : records) record.node = name;
+    const std::vector<Address> servers = parts_.client.members()->preferred();
+    server %= servers.size();
     const bool taken = records.empty() || co_await rpc::send_logs(parts_.admin.connections(),
                                                                   servers[server], records);
-    if (!taken) server = (server + 1) % servers.size();
+    if (!taken) ++server;
     if (taken && !records.empty()) sent = records.back().number;
     if (!taken || records.size() < rpc::kLogRecordsPerCall)
       co_await parts_.env.sleep(kForwardEvery);

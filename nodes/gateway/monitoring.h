@@ -35,10 +35,11 @@ class Monitoring {
 
   // The cluster does not know its gateways, so they send their log to a metadata server. Never
   // ends.
-  Task<> forward_log(std::string name, std::vector<Address> servers);
+  Task<> forward_log(std::string name);
 
  private:
   Task<Result<std::string>> answer_to(HttpExchange& exchange);
+  Duration answer_limit() const;
   Task<Result<ClusterStatus>> status();
   Task<Result<void>> check_writable();
   Task<Result<void>> authorize(HttpExchange& exchange);

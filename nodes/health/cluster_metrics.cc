@@ -41,11 +41,12 @@ void describe_repair(const proto::RepairReport& repair, Metrics& metrics) {
 
 }  // namespace
 
-void describe_cluster(const GroupView& group, const ClusterStatus& status, Metrics& metrics) {
+void describe_cluster(const GroupView& group, const ClusterStatus& status, Metrics& metrics,
+                      const DataPaths& paths) {
   using placement::NodeState;
   std::map<std::string, uint64_t> found;
   uint64_t worst = 0;
-  for (const Finding& finding : findings(group, status)) {
+  for (const Finding& finding : findings(group, status, paths)) {
     ++found[metric_label("code", finding.code) + ',' +
             metric_label("level", finding.error ? "error" : "warning")];
     worst = std::max<uint64_t>(worst, finding.error ? 2 : 1);
@@ -62,6 +63,12 @@ void describe_cluster(const GroupView& group, const ClusterStatus& status, Metri
     if (node.kind == placement::NodeKind::kChunk && node.state != NodeState::kGone)
       metrics.add("dogfs_chunk_server_slow", "1 when it is far slower than its peers.",
                   is_slow(group, node), metric_label("server", node.name));
+  for (const DataPath& path : paths.all)
+    metrics.add("dogfs_server_drops_large_packets",
+                "1 when only small packets pass between the server and this gateway.",
+                path.state == DataPath::State::kDropsLarge, metric_label("server", path.name));
+  metrics.add("dogfs_gateways_cut_off", "Gateways that reach no chunk server.",
+              group.cut_off_gateways.size());
   metrics.add("dogfs_files", "Files.", status.counters.files);
   metrics.add("dogfs_directories", "Directories.", status.counters.directories);
   metrics.add("dogfs_blocks", "Blocks in use.", status.counters.blocks);

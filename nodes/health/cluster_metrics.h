@@ -4,12 +4,14 @@
 // counts by itself comes from that server. Pure.
 
 #include "core/base/metrics.h"
+#include "nodes/health/paths/data_path.h"
 
 namespace dogfs::nodes {
 
 struct ClusterStatus;
 struct GroupView;
 
-void describe_cluster(const GroupView& group, const ClusterStatus& status, Metrics& metrics);
+void describe_cluster(const GroupView& group, const ClusterStatus& status, Metrics& metrics,
+                      const DataPaths& paths = {});
 
 }  // namespace dogfs::nodes

@@ -6,6 +6,8 @@
 #include "core/env/deadline.h"
 #include "core/rpc/waits.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
+#include "nodes/health/paths/path_findings.h"
+#include "nodes/health/paths/path_probe.h"
 #include "nodes/health/server_probe.h"
 
 namespace dogfs::nodes {
@@ -21,14 +23,65 @@ Task<> probe_master_keys(Env& env, GroupAdmin& admin, GroupView& group) {
 }
 
 // A leader of an earlier release names its master keys only with the ring.
-Task<> ask_earlier_leader(Env& env, Client& client, GroupView& group) {
+Task<> ask_earlier_leader(Env& env, Client& client, GroupAdmin& admin, GroupView& group) {
   for (KeyHolder& holder : group.master_keys.holders) {
     if (holder.node != group.leader || !holder.earlier_release) continue;
-    const auto ring = co_await within(env, kRingAnswerLimit, client.key_ring());
+    const auto ring =
+        co_await within(env, kRingAnswerLimit + (4 * admin.round_trip()), client.key_ring());
     if (!ring || ring->keys.empty()) continue;
     holder.read(*ring);
     group.master_keys.need_weakest(masters_of_ring(ring->keys), group.leader);
   }
+}
+
+std::vector<DataPath> paths_to_probe(const Health& health, const Probed& probed) {
+  std::vector<DataPath> paths = paths_in(health.status.map);
+  const auto& members = health.group.members;
+  for (DataPath& path : paths) {
+    const auto member = std::ranges::find(members, path.node, &GroupMember::node);
+    if (!path.to_chunk_server) path.heard = member != members.end() && member->heard;
+    if (is_dead(health.group, *health.status.map.find(path.node))) path.heard = false;
+    path.doubted = !path.heard || probed.silent.contains(path.node);
+  }
+  return paths;
+}
+
+// A server whose path drops large packets runs, and has a finding of its own.
+Result<void> mark_silent(NodeId silent, Health& health) {
+  const placement::Node* node = health.status.map.find(silent);
+  const auto report = std::ranges::find(health.group.disks, silent, &proto::DiskReports::node);
+  const bool reported = report != health.group.disks.end();
+  if (node == nullptr || (reported && report->dead)) return {};  // the leader knows more
+  for (const DataPath& path : health.paths.all) {
+    if (path.node != silent || path.state == DataPath::State::kSilent) continue;
+    if (reported && path.works()) report->unchecked = true;
+    return {};
+  }
+  if (node->state == placement::NodeState::kLive || node->state == placement::NodeState::kDraining)
+    TRY_VOID(health.status.map.set_state(silent, placement::NodeState::kSuspect));
+  return {};
+}
+
+Task<Result<Health>> gather_health(Env& env, Client& client, GroupAdmin& admin, ProbePaths when) {
+  CO_TRY(before, co_await client.cluster_status());
+  const Probed probed = co_await probe_chunk_servers(env, admin.connections(), before.map);
+  CO_TRY(status, co_await procedures::status_with_schedules(client));
+  CO_TRY(group, co_await admin.view());
+  if (group.master_keys.needed != 0) co_await probe_master_keys(env, admin, group);
+  co_await ask_earlier_leader(env, client, admin, group);
+  // A leader that was deposed a moment ago.
+  if (group.commit < status.position) group.repair.surveyed = false;
+  for (auto& server : group.disks) {
+    if (probed.checked.contains(server.node)) server.unchecked = false;
+    if (probed.unchecked.contains(server.node)) server.unchecked = true;
+  }
+  Health health{std::move(group), std::move(status), {}};
+  if (when == ProbePaths::kAlways ||
+      (probed.silent.empty() && findings(health.group, health.status).empty()))
+    health.paths.all = co_await probe_paths(env, admin, paths_to_probe(health, probed));
+  for (const NodeId silent : probed.silent) CO_TRY_VOID(mark_silent(silent, health));
+  health.findings = findings(health.group, health.status, health.paths);
+  co_return health;
 }
 
 }  // namespace
@@ -37,32 +90,21 @@ Task<Result<GroupView>> examine_metadata(Env& env, Client& client, GroupAdmin& a
   CO_TRY_VOID(co_await client.cluster_status());  // waits for a leader
   CO_TRY(group, co_await admin.view());
   co_await probe_master_keys(env, admin, group);
-  co_await ask_earlier_leader(env, client, group);
+  co_await ask_earlier_leader(env, client, admin, group);
   co_return group;
 }
 
-Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin) {
-  CO_TRY(before, co_await client.cluster_status());
-  const Probed probed = co_await probe_chunk_servers(env, admin.connections(), before.map);
-  CO_TRY(status, co_await procedures::status_with_schedules(client));
-  CO_TRY(group, co_await admin.view());
-  if (group.master_keys.needed != 0) co_await probe_master_keys(env, admin, group);
-  co_await ask_earlier_leader(env, client, group);
-  // A leader that was deposed a moment ago.
-  if (group.commit < status.position) group.repair.surveyed = false;
-  for (auto& server : group.disks) {
-    if (probed.checked.contains(server.node)) server.unchecked = false;
-    if (probed.unchecked.contains(server.node)) server.unchecked = true;
-  }
-  for (const NodeId silent : probed.silent) {
-    const auto report = std::ranges::find(group.disks, silent, &proto::DiskReports::node);
-    if (report != group.disks.end() && report->dead) continue;  // the leader knows more
-    const placement::NodeState state = status.map.find(silent)->state;
-    if (state == placement::NodeState::kLive || state == placement::NodeState::kDraining)
-      CO_TRY_VOID(status.map.set_state(silent, placement::NodeState::kSuspect));
-  }
-  auto found = findings(group, status);
-  co_return Health{std::move(group), std::move(status), std::move(found)};
+Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin, ProbePaths when) {
+  auto health = co_await gather_health(env, client, admin, when);
+  if (health || health.error().is(Code::kDenied) || when != ProbePaths::kAlways) co_return health;
+  DataPaths paths;
+  for (const Address& server : admin.servers())
+    paths.all.push_back({.name = server.to_string(), .address = server.to_string()});
+  paths.all = co_await probe_paths(env, admin, paths.all);
+  const auto dropped = large_packets_finding(paths);
+  if (!dropped) co_return health;
+  co_return fail(Code::kUnavailable, "the metadata leader's answer does not arrive, and {}; {}",
+                 dropped->what, dropped->next);
 }
 
 Task<Result<StopOutlook>> examine_stop(Env& env, Client& client, GroupAdmin& admin,

@@ -19,9 +19,15 @@ struct Health {
   GroupView group;
   ClusterStatus status;
   std::vector<Finding> findings;
+  DataPaths paths = {};
 };
 
-Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin);
+// A caller that polls until the cluster is healthy spares its link with kIfHealthy.
+enum class ProbePaths : uint8_t { kAlways, kIfHealthy };
+
+// If the leader's answers are lost because large packets are dropped, the error says so.
+Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin,
+                             ProbePaths when = ProbePaths::kAlways);
 
 // The leader's view, with the master keys as each metadata server names them now.
 Task<Result<GroupView>> examine_metadata(Env& env, Client& client, GroupAdmin& admin);

@@ -18,6 +18,7 @@
 #include "nodes/health/master_key.h"
 #include "nodes/health/memory.h"
 #include "nodes/health/overload.h"
+#include "nodes/health/paths/path_findings.h"
 #include "nodes/health/schedules.h"
 #include "nodes/health/slow.h"
 #include "nodes/health/space_ledger.h"
@@ -423,8 +424,8 @@ bool lacks_spare_server(const ClusterStatus& status) {
   return status.map.count(NodeKind::kChunk, NodeState::kLive) < status.settings.policy.width();
 }
 
-Findings findings(const GroupView& group, const ClusterStatus& status) {
-  Findings out;
+Findings findings(const GroupView& group, const ClusterStatus& status, const DataPaths& paths) {
+  Findings out = path_findings(group, status, paths);
   if (auto stopped = groups_finding(group)) out.push_back(*std::move(stopped));
   if (auto apart = disagreement_finding(group)) out.push_back(*std::move(apart));
   judge_metadata(group, out);
@@ -448,8 +449,8 @@ Findings findings(const GroupView& group, const ClusterStatus& status) {
   return errors_first;
 }
 
-json status_json(const GroupView& group, const ClusterStatus& status) {
-  const Findings all = findings(group, status);
+json status_json(const GroupView& group, const ClusterStatus& status, const DataPaths& paths) {
+  const Findings all = findings(group, status, paths);
   json found = json::array();
   for (const Finding& finding : all)
     found.push_back({{"code", finding.code},

@@ -8,6 +8,8 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "nodes/health/paths/data_path.h"
+
 namespace dogfs::placement {
 struct Node;
 }
@@ -26,7 +28,8 @@ struct Finding {
 
 // Errors first. Empty means healthy: every acknowledged byte has its full redundancy, over the
 // zones and machines where it lies, and a put with the cluster's storage policy would succeed.
-std::vector<Finding> findings(const GroupView& group, const ClusterStatus& status);
+std::vector<Finding> findings(const GroupView& group, const ClusterStatus& status,
+                              const DataPaths& paths = {});
 
 // A chunk server that dies while it is drained keeps that state in the map.
 bool is_dead(const GroupView& group, const placement::Node& node);
@@ -35,6 +38,7 @@ bool is_dead(const GroupView& group, const placement::Node& node);
 bool lacks_spare_server(const ClusterStatus& status);
 
 // What `dogfs status --json` prints.
-nlohmann::json status_json(const GroupView& group, const ClusterStatus& status);
+nlohmann::json status_json(const GroupView& group, const ClusterStatus& status,
+                           const DataPaths& paths = {});
 
 }  // namespace dogfs::nodes

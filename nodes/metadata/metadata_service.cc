@@ -4,11 +4,13 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/tables.h"
+#include "core/placement/failure_domains.h"
 #include "core/placement/reserve.h"
 #include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
+#include "core/rpc/echo.h"
 #include "nodes/metadata/chunk_directions.h"
 #include "nodes/metadata/joint_exports.h"
 #include "nodes/metadata/leader/chunk_work.h"
@@ -24,6 +26,7 @@
 #include "nodes/metadata/requests/renewal.h"
 #include "nodes/metadata/security/keys/key_watch.h"
 #include "nodes/metadata/security/rights/roles.h"
+#include "nodes/metadata/security/trust/root_key_service.h"
 #include "nodes/metadata/security/trust/trust_book.h"
 
 namespace dogfs::nodes {
@@ -62,6 +65,7 @@ void MetadataService::register_with(rpc::Server& server) {
   handle(Method::kRegisterNode, &MetadataService::register_node);
   handle(Method::kHeartbeat, &MetadataService::heartbeat);
   handle(Method::kShardReport, &MetadataService::shard_report);
+  rpc::serve_echo(server);
   serve_renewals(parts_.env, parts_.group, parts_.coordinator, parts_.peers, server);
 }
 
@@ -113,6 +117,8 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   parts_.keys.describe(call.peer.principal.role, reply);
   if (parts_.group.leading() && !request.only_own()) {
     describe_disks(reply);
+    for (const Address& gateway : parts_.root_keys.cut_off_gateways())
+      reply.add_cut_off_gateways(gateway.to_string());
     const trust::Role role = call.peer.principal.role;
     const bool sees_paths = role == trust::Role::kUnchecked || rights::kOperators.has(role);
     proto::RepairReport report = parts_.repair.report();
@@ -192,6 +198,12 @@ Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
   auto reply = co_await register_chunk_server(parts_.group, parts_.liveness, request);
   if (!reply && reply.error().is(Code::kNotLeader)) co_return redirect();
   if (!reply) co_return fail(reply.error());
+  if (placement::is_loopback_address(request.address()) &&
+      !placement::is_loopback_address(call.peer.address.to_string()))
+    parts_.env.log().warning(
+        "{} calls from {} and advertises {}, which no other machine can reach; check its --listen "
+        "and --advertise",
+        request.name(), call.peer.address.host, request.address());
   parts_.reports.set_unchecked(NodeId(reply->node()), true);
   if (blank) parts_.rollback.joined(NodeId(reply->node()));
   CO_TRY_VOID(co_await parts_.trust.confirm(call.peer.principal, NodeId(reply->node())));
@@ -267,6 +279,8 @@ void MetadataService::note(const placement::Node& node, const proto::HeartbeatRe
                       request.repair_bytes_per_second());
   disks_[id] = {id, node.name, proto::disk_reports(request), proto::decode(request.compacted())};
   disks_[id].overloaded = request.overloaded();
+  parts_.liveness.note_round_trip(NodeId(request.node()),
+                                  std::chrono::microseconds(request.leader_round_trip_us()));
   if (request.wall_seconds() != 0)
     disks_[id].clock_ahead_seconds =
         static_cast<int32_t>(request.wall_seconds() - proto::wall_seconds(parts_.env.wall_now()));

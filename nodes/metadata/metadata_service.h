@@ -31,6 +31,7 @@ class KeyWatch;
 class MemoryWatch;
 class OtherGroups;
 class RollbackGuard;
+class RootKeyService;
 class ShardReports;
 class SlowServers;
 class TrustBook;
@@ -57,6 +58,7 @@ class MetadataService {
     TrustBook& trust;
     const MemoryWatch& memory;
     KeyWatch& keys;
+    const RootKeyService& root_keys;
   };
   MetadataService(ClusterId cluster, const Parts& parts) : cluster_(cluster), parts_(parts) {}
 

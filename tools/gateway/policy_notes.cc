@@ -7,13 +7,14 @@
 #include "core/env/deadline.h"
 #include "core/env/env.h"
 #include "core/namespace/api/objects/labels.h"
+#include "core/rpc/waits.h"
 #include "nodes/client/directory_pages.h"
 #include "nodes/gateway/auth/users.h"
 
 namespace dogfs::tool {
 namespace {
 
-constexpr Duration kPoliciesCheckedWithin = 1s;
+constexpr int kPolicyRoundTripsMax = 16;
 constexpr size_t kPolicyNotesMax = 20;
 constexpr std::string_view kUntilReplaced =
     "Until it is replaced, a Deny in doubt denies and an Allow in doubt allows nothing";
@@ -110,7 +111,10 @@ class PolicySurvey {
 
 Task<std::vector<std::string>> policy_notes(Context context) {
   PolicySurvey survey(context);
-  const auto done = co_await within(context.env, kPoliciesCheckedWithin, survey.run());
+  const Instant asked = context.env.now();
+  std::ignore = co_await within(context.env, waits::kAnswer, context.client.cluster_time());
+  const Duration limit = waits::kOpinion + (kPolicyRoundTripsMax * (context.env.now() - asked));
+  const auto done = co_await within(context.env, std::min(limit, waits::kOperation), survey.run());
   std::vector<std::string> notes = survey.notes();
   // A user may not read the policies, and that is no fault of the cluster.
   if (!done && !done.error().is(Code::kDenied))

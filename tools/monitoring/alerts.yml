@@ -107,6 +107,22 @@ groups:
           summary: "{{ $labels.server }} is far slower than the other chunk servers."
           next_step: "dogfs status says whether its disks or its links are slow. Repair them, or drain the server."
 
+      - alert: DogfsLargePacketsDropped
+        expr: dogfs_server_drops_large_packets > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Only small packets pass between the gateway and {{ $labels.server }}."
+          next_step: "Compare the MTU of both machines with that of their switch ports and tunnels."
+
+      - alert: DogfsGatewayCutOff
+        expr: dogfs_gateways_cut_off > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A gateway reaches no chunk server."
+          next_step: "dogfs status names the gateway. Check the routes, firewall and MTU of its machine."
+
       - alert: DogfsDiskSlow
         expr: dogfs_disk_slow > 0
         for: 5m

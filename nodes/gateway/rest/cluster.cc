@@ -107,7 +107,7 @@ Task<> add_traffic(RestCall& call, placement::Node node, json& servers) {
 Task<Result<void>> cluster_status(RestCall& call) {
   CO_TRY(group, co_await call.admin.view());
   CO_TRY(status, co_await procedures::status_with_schedules(call.client));
-  json answer = status_json(group, status);
+  json answer = status_json(group, status, call.records.paths());
   answer["outlook"] = outlook(group, status);
   answer["stored_bytes"] = status.counters.placed_bytes;
   if (!call.is_admin("admin:ServerInfo")) {  // names of servers and files are not for everybody

@@ -39,6 +39,26 @@ std::vector<AuditTrail::Record> GatewayRecords::audited(const AuditTrail::Query&
   return audit_.find(query);
 }
 
+void GatewayRecords::set_paths(DataPaths paths) {
+  const Locked locked(*this);
+  paths_ = std::move(paths);
+}
+
+DataPaths GatewayRecords::paths() {
+  const Locked locked(*this);
+  return paths_;
+}
+
+void GatewayRecords::set_withdrawn(bool withdrawn) {
+  const Locked locked(*this);
+  withdrawn_ = withdrawn;
+}
+
+bool GatewayRecords::withdrawn() {
+  const Locked locked(*this);
+  return withdrawn_;
+}
+
 void GatewayRecords::describe(Metrics& metrics) {
   const Locked locked(*this);
   const auto add_sum = [&](std::string_view name, std::string_view help, auto figure,

@@ -1,7 +1,8 @@
 #pragma once
 // GatewayRecords: what a gateway remembers of its requests, for metrics, the console and the audit
 // trail. A gateway with several threads has a Gateway node in each, and these share one
-// GatewayRecords, whose lock() then excludes the other threads. No decision depends on it.
+// GatewayRecords, whose lock() then excludes the other threads. They also share
+// the state of the data paths here, which only the first thread probes.
 
 #include <cstdint>
 #include <map>
@@ -14,6 +15,7 @@
 #include "nodes/gateway/auth/failed_logins.h"
 #include "nodes/gateway/http/http_server.h"
 #include "nodes/gateway/rest/audit_trail.h"
+#include "nodes/health/paths/data_path.h"
 
 namespace dogfs::nodes {
 
@@ -39,6 +41,12 @@ class GatewayRecords {
   // The sums of all threads.
   void describe(Metrics& metrics);
 
+  void set_paths(DataPaths paths);
+  DataPaths paths();
+  // A withdrawn gateway tells load balancers that it is not ready.
+  void set_withdrawn(bool withdrawn);
+  bool withdrawn();
+
  protected:
   virtual void lock() {}
   virtual void unlock() {}
@@ -51,6 +59,8 @@ class GatewayRecords {
   RequestTotals totals_;
   AuditTrail audit_;
   std::map<uint32_t, ThreadFigures> threads_;
+  DataPaths paths_;
+  bool withdrawn_ = false;
 };
 
 }  // namespace dogfs::nodes

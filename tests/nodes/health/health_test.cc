@@ -75,6 +75,28 @@ TEST_CASE("status names a slow disk, or its server when that has no quick disk l
   CHECK_EQ(cluster.codes(), "SERVER_SILENT");
 }
 
+TEST_CASE("status names a loopback address only in a cluster on several machines") {
+  const auto codes = [](const std::string& first, const std::string& others, DataPath::State path) {
+    Examined cluster;
+    for (uint32_t i = 1; i <= 6; ++i) {
+      placement::Node node = *cluster.status.map.find(NodeId(i));
+      if (i == 1 || !others.empty())
+        node.address = fmt::format("{}:{}", i == 1 ? first : others, i);
+      REQUIRE(cluster.status.map.put(node));
+    }
+    const auto all =
+        findings(cluster.group, cluster.status,
+                 {.all = {{.name = "chunk-1", .address = first + ":1", .state = path}}});
+    return std::ranges::count(all, "LOOPBACK_ADDRESS", &Finding::code);
+  };
+  using enum DataPath::State;
+  for (const char* host : {"127.0.1.1", "localhost", "[::1]"}) CHECK_EQ(codes(host, "", kOpen), 1);
+  CHECK_EQ(codes("127.example.org", "", kOpen), 0);
+  CHECK_EQ(codes("127.0.0.1", "127.0.0.2", kSilent), 0);
+  CHECK_EQ(codes("127.0.0.1", "10.0.0.1", kOpen), 0);
+  CHECK_EQ(codes("127.0.0.1", "10.0.0.1", kSilent), 1);
+}
+
 TEST_CASE("status warns of a clock that is off in either direction") {
   Examined cluster;
   for (const int64_t ahead : {-61, 3, 61}) {

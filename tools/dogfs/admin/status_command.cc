@@ -54,7 +54,7 @@ std::string present(const Health& health, placement::NodeKind kind) {
 }
 
 void show_health(Output& output, const Health& health, const std::vector<std::string>& more_notes) {
-  nlohmann::json json = status_json(health.group, health.status);
+  nlohmann::json json = status_json(health.group, health.status, health.paths);
   for (const std::string& note : more_notes) json["notes"].push_back(note);
   output.object(json);
   if (const std::string text = summary(health.group, health.status); !text.empty()) {
@@ -132,9 +132,13 @@ Task<Result<void>> wait_until_healthy(Context context, nodes::GroupAdmin& admin,
                                       MoreNotes more_notes, std::optional<Instant> end) {
   Env& env = context.env;
   for (;;) {
-    const auto health = co_await examine(env, context.client, admin);
+    const bool last = end && env.now() >= *end;
+    const auto health =
+        co_await examine(env, context.client, admin,
+                         last ? nodes::ProbePaths::kAlways : nodes::ProbePaths::kIfHealthy);
     const bool healthy = health && health->findings.empty();
-    const bool over = end && env.now() >= *end;
+    // The final report includes the paths, if there is a leader to name the servers.
+    const bool over = end && env.now() >= *end && (last || !health || !health->paths.all.empty());
     if (health && (healthy || over)) co_await report(context, *health, more_notes);
     if (healthy) co_return Result<void>();
     if (over && !health) co_return fail(health.error());

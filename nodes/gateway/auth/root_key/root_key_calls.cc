@@ -19,6 +19,7 @@ Task<Result<RootKeyReport>> RootKeyCalls::ask(proto::RootKeyRequest request) {
       .trusted = std::move(trusted),
       .recorded = trust::RootKeys::parse(reply.recorded()).value_or(trust::RootKeys{}),
       .heard_all = reply.heard_all()};
+  if (reply.has_withdraw()) report.withdraw = reply.withdraw();
   for (const proto::GatewayKey& row : reply.gateways())
     if (const auto key = crypto::key_from(row.key()))
       report.gateways[{row.host(), static_cast<uint16_t>(row.port())}] = *key;
@@ -33,10 +34,11 @@ Task<Result<RootKeyReport>> RootKeyCalls::report() {
       "the cluster does not know this key; log in with its root key: dogfs login --root-key FILE");
 }
 
-Task<Result<RootKeyReport>> RootKeyCalls::announce(crypto::Key key, uint16_t port) {
+Task<Result<RootKeyReport>> RootKeyCalls::announce(crypto::Key key, uint16_t port, bool cut_off) {
   proto::RootKeyRequest request;
   request.mutable_announce()->set_key(std::string(crypto::view(key)));
   request.mutable_announce()->set_port(port);
+  request.mutable_announce()->set_cut_off(cut_off);
   return ask(std::move(request));
 }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "core/rpc/waits.h"
 #include "core/trust/root_keys.h"
 #include "nodes/transport/metadata_calls.h"
 
@@ -24,6 +25,7 @@ struct RootKeyReport {
   trust::RootKeys recorded{};                     // as the record in /.users lists them
   std::map<Address, crypto::Key> gateways{};      // the running gateways, with their root keys
   bool heard_all = false;                         // else the leader is new, and may miss gateways
+  std::optional<bool> withdraw{};  // to a gateway that is cut off, if the leader can tell
 
   // Empty for an open cluster whose root key was never replaced.
   const trust::RootKeys& keys() const { return authority ? trusted : recorded; }
@@ -32,13 +34,14 @@ struct RootKeyReport {
 class RootKeyCalls {
  public:
   // `rpc` outlives this and is run by its owner.
-  RootKeyCalls(Env& env, rpc::Client& rpc, MetadataCallOptions options, Duration limit = 10s)
+  RootKeyCalls(Env& env, rpc::Client& rpc, MetadataCallOptions options,
+               Duration limit = waits::kOperation)
       : rpc_(rpc), calls_(env, rpc, std::move(options)), limit_(limit) {}
 
   // kDenied in place of a report that says `refused`.
   Task<Result<RootKeyReport>> report();
-  // For a gateway. The report lists no gateways.
-  Task<Result<RootKeyReport>> announce(crypto::Key key, uint16_t port);
+  // For a gateway. The report lists no gateways. `cut_off`: it reaches no chunk server.
+  Task<Result<RootKeyReport>> announce(crypto::Key key, uint16_t port, bool cut_off = false);
   // These change the state of trust. kPrecondition: the current root key has changed meanwhile.
   Task<Result<void>> replace(RootKeyReport seen, std::string access_key, std::string secret);
   Task<Result<void>> retire_all_but(crypto::Key current);

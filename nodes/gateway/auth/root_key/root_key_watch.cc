@@ -18,7 +18,10 @@ static_assert(kAnnounceEvery + kAnnounceLimit < limits::kGatewaySilenceMax);
 RootKeyWatch::RootKeyWatch(Env& env, Client& client, rpc::Client& rpc, std::vector<Address> servers,
                            const AccessKey& root, uint16_t port)
     : env_(env),
-      calls_(env, rpc, {.servers = std::move(servers), .refused_limit = kAnnounceRefusedLimit},
+      calls_(env, rpc,
+             {.servers = std::move(servers),
+              .refused_limit = kAnnounceRefusedLimit,
+              .members = client.members()},
              kAnnounceLimit),
       secrets_(env, client, root),
       id_(root.id),
@@ -33,11 +36,12 @@ void RootKeyWatch::doubt(std::string_view cause) {
 }
 
 Task<Result<bool>> RootKeyWatch::check() {
-  const auto report = co_await calls_.announce(key_, port_);
+  const auto report = co_await calls_.announce(key_, port_, withdraw_ != nullptr);
   if (!report) {
     if (report.error().is(Code::kDenied)) doubt(report.error().message);
     co_return false;
   }
+  if (withdraw_ && report->withdraw) withdraw_(*report->withdraw);
   if (report->keys().counts(key_)) co_return true;
   // Mutant M353: the gateway of an open cluster outlives its root key.
   if (report->refused || (report->recorded.current && !MUTANT("M353")))

@@ -2,6 +2,9 @@
 // RootKeyWatch: tells the metadata leader which root key a gateway has, and learns whether that key
 // counts. Doubts go to the log. Owned by the gateway; one thread.
 
+#include <functional>
+#include <utility>
+
 #include "nodes/gateway/auth/root_key/root_key_calls.h"
 #include "nodes/gateway/auth/root_key/secret_store.h"
 
@@ -18,6 +21,10 @@ class RootKeyWatch {
   // Repeats check(), and returns only with its kDenied.
   Task<Result<void>> run();
 
+  // Further announcements say that the gateway reaches no chunk server, and `withdraw` hears
+  // whether it shall call itself not ready. An empty function ends that.
+  void announce_cut_off(std::function<void(bool)> withdraw) { withdraw_ = std::move(withdraw); }
+
  private:
   void doubt(std::string_view cause);
 
@@ -27,6 +34,7 @@ class RootKeyWatch {
   const std::string id_;
   const crypto::Key key_;
   const uint16_t port_;
+  std::function<void(bool)> withdraw_;
   Instant next_doubt_ = Instant::min();
 };
 

@@ -87,7 +87,21 @@ void RootKeyService::listen(const rpc::Peer& peer, const proto::RootKeyRequest& 
   const auto key = crypto::key_from(request.announce().key());
   const Address address{peer.address.host, static_cast<uint16_t>(request.announce().port())};
   if (key && (gateways_.size() < limits::kAnnouncedGatewaysMax || gateways_.contains(address)))
-    gateways_[address] = {.key = *key, .heard = now};
+    gateways_[address] = {.key = *key, .heard = now, .cut_off = request.announce().cut_off()};
+}
+
+std::vector<Address> RootKeyService::cut_off_gateways() const {
+  std::vector<Address> all;
+  for (const auto& [address, announced] : gateways_)
+    if (announced.cut_off && env_.now() - announced.heard < limits::kGatewaySilenceMax)
+      all.push_back(address);
+  return all;
+}
+
+// Gateways that share a fault stay in service: they still list, and serve inline files.
+void RootKeyService::advise_cut_off(proto::RootKeyReply& reply) const {
+  if (env_.now() - listens_since_ < limits::kGatewaySilenceMax) return;
+  reply.set_withdraw(gateways_.size() == 1 || cut_off_gateways().size() < gateways_.size());
 }
 
 void RootKeyService::report(bool with_gateways, proto::RootKeyReply& reply) const {
@@ -127,6 +141,7 @@ Task<Result<rpc::Reply>> RootKeyService::answer(rpc::Call call) {
   if (!reply.refused()) {
     listen(call.peer, request);
     report(!request.has_announce(), reply);
+    if (request.announce().cut_off()) advise_cut_off(reply);
   }
   co_return leader_reply(group_.host().applied(), reply.SerializeAsString());
 }

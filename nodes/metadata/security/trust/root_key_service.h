@@ -1,9 +1,11 @@
 #pragma once
 // RootKeyService: the leader's part in replacing the root key. It changes the root keys in the
-// state of trust, and remembers which gateway has lately announced which key. Owned by the metadata
+// state of trust, and remembers which gateway has lately announced which key, and whether it
+// reaches the chunk servers. Owned by the metadata
 // node; one thread.
 
 #include <map>
+#include <vector>
 
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/raft_peers.h"
@@ -22,17 +24,21 @@ class RootKeyService {
       : env_(env), group_(group), peers_(peers), book_(book) {}
 
   void register_with(rpc::Server& server);
+  // The running gateways that reach no chunk server.
+  std::vector<Address> cut_off_gateways() const;
 
  private:
   struct Announcement {
     crypto::Key key{};
     Instant heard;
+    bool cut_off = false;
   };
 
   Task<Result<rpc::Reply>> answer(rpc::Call call);
   Result<void> decide(const trust::Principal& caller, const proto::RootKeyRequest& request,
                       trust::State& state) const;
   void listen(const rpc::Peer& peer, const proto::RootKeyRequest& request);
+  void advise_cut_off(proto::RootKeyReply& reply) const;
   void report(bool with_gateways, proto::RootKeyReply& reply) const;
 
   Env& env_;

@@ -22,7 +22,8 @@ bool bears_on_shards(const nodes::Finding& finding) {
       "TOO_FEW_ZONES", "BLOCKS_NOT_SPREAD", "GROUP_MOVING",       "GROUP_NOT_SPREAD",
       "SERVER_SLOW",   "DISK_SLOW"};
   return std::ranges::count(kOthers, finding.code) == 0 && finding.code != "STAND_INS" &&
-         finding.code != "CONVERTING" && !finding.code.starts_with("MASTER_KEY_");
+         finding.code != "CONVERTING" && finding.code != "GATEWAY_CUT_OFF" &&
+         !finding.code.starts_with("MASTER_KEY_");
 }
 
 class Inspector final : public WorkloadRun {

@@ -62,6 +62,9 @@ const remedies = {
   DISK_FAILING: [drainServers],
   DISK_SLOW: [showDisks],
   SERVER_SLOW: [drainServers],
+  LARGE_PACKETS_DROPPED: [run('ip link show')],
+  OWN_LINK_FAULTY: [run('ip link show; ip route show')],
+  GATEWAY_CUT_OFF: [run('dogfs status')],
   CLOCK_SKEW: [run('timedatectl set-ntp true')],
 };
 

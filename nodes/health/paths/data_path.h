@@ -1,0 +1,42 @@
+#pragma once
+// DataPath: what one machine has found out about the network between it and one server. Plain
+// values.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/ids.h"
+
+namespace dogfs::nodes {
+
+struct DataPath {
+  enum class State : uint8_t {
+    kUnknown,
+    kOpen,        // full-sized packets pass in both directions
+    kAnswers,     // the server refuses the echo, as older builds do
+    kDropsLarge,  // only small packets pass
+    kSilent,      // nothing answers, or another server does
+  };
+
+  NodeId node{};
+  StoreId store{};  // zero: any server at the address will do
+  std::string name;
+  std::string address;
+  bool to_chunk_server = false;
+  bool heard = true;     // by the leader
+  bool doubted = false;  // the server is probably down, so it gets little time
+  State state = State::kUnknown;
+  bool local = false;  // both ends are on one machine; only known if some path drops packets
+
+  bool works() const { return state == State::kOpen || state == State::kAnswers; }
+  bool fails() const { return state == State::kDropsLarge || state == State::kSilent; }
+};
+
+struct DataPaths {
+  std::string_view from = "this machine";  // a literal, for messages
+  std::vector<DataPath> all = {};
+};
+
+}  // namespace dogfs::nodes

@@ -1,0 +1,21 @@
+#pragma once
+// Finds out whether data can pass between this machine and the servers. A sound path costs one echo
+// (core/rpc/echo.h). A path drops large packets if echoes get stuck on three connections in a row,
+// while knocks between and after them are answered. All limits grow with the measured round trip.
+
+#include <vector>
+
+#include "core/env/env.h"
+#include "core/placement/cluster_map.h"
+#include "nodes/client/group_admin.h"
+#include "nodes/health/paths/data_path.h"
+
+namespace dogfs::nodes {
+
+// To all servers that are not gone, in the state kUnknown.
+std::vector<DataPath> paths_in(const placement::ClusterMap& map);
+
+// Gives the same paths with their states.
+Task<std::vector<DataPath>> probe_paths(Env& env, GroupAdmin& admin, std::vector<DataPath> paths);
+
+}  // namespace dogfs::nodes
