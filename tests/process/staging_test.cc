@@ -135,6 +135,28 @@ TEST_CASE("real links lose packets, are narrow and change bytes, and no answer i
     CHECK_MESSAGE(result.at("figures").value(figure, 0) > 0, figure);
 }
 
+TEST_CASE("real hosts get the links of a named network, and a client's port drops large packets") {
+  const TemporaryDirectory scratch;
+  const json file = json::parse(R"({"name": "a far client", "until": "4s",
+    "cluster": {"metadata": 1, "chunk": 1, "policy": "rep-1", "network": "long-haul"},
+    "workload": [{"clients": 1, "until": "4s", "think": "1ms", "size": ["32KiB", "64KiB"],
+                  "mix": {"put": 1}}],
+    "faults": [
+      {"at": "1s", "for": "2s", "mtu": {"node": "client-1", "bytes": 1400}},
+      {"at": "1s", "for": "1s", "slow_names": {"node": "chunk-1", "delay": "1s"}}]})");
+  const Outcome staged = stage(scratch, file);
+  if (staged.exit_code == kDenied) {
+    MESSAGE("no network namespaces or TAP devices here");
+    return;
+  }
+  INFO(staged.out, staged.err);
+  REQUIRE_EQ(staged.exit_code, 0);
+  const json result = staged.lines().back();
+  CHECK_GT(result.at("figures").value("mtu.effect", 0), 0);
+  CHECK_LE(result.at("figures").value("operations.done", 0), 51);  // each needs 80 ms or more
+  CHECK_EQ(result.at("left_out").size(), 1);                       // the names
+}
+
 TEST_CASE("real clients are cut off with their site, again and again") {
   const TemporaryDirectory scratch;
   const json file = json::parse(R"({"name": "sites", "until": "5s",

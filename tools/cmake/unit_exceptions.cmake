@@ -9,6 +9,7 @@ set(DOGFS_HOT
   tools/bench/data/pattern.cc
   tools/bench/metadata/null_log.cc
   tools/bench/mount/null_mount.cc
+  tools/staging/delay_line.cc
 )
 
 # These share a second unit: a private name collides in the first, and a macro cannot rename it; or

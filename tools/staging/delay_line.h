@@ -1,16 +1,18 @@
 #pragma once
 // DelayLine: a station on the bridge of a staged network that passes frames on late, or loses or
-// changes them. It is a TAP
-// device and a thread, so it works on kernels without netem. A sender's neighbour entry names this
-// station in place of the receiver's. Calls may come from any thread.
+// changes them. A frame crosses its sender's link, the faults, the distance and its receiver's
+// link. It is a TAP device and a thread, so it works on kernels without netem. A sender's neighbour
+// entry names this station in place of the receiver's. Calls may come from any thread.
 
 #include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -49,12 +51,46 @@ class DelayLine {
   bool has_rule_for(Way way);
   void count(sim::Tally& tally);
   // Of frames from one host to the other, on top of their delays.
-  void set_distance(uint8_t from, uint8_t to, Duration distance);
+  void add_distance(uint8_t from, uint8_t to, Duration distance);
+
+  // A host's full-duplex link. All its connections share the queue of each direction.
+  struct Link {
+    uint64_t bytes_per_second = 0;  // Ethernet headers included; 0: no limit
+    Duration queue{};               // a frame that would wait longer is dropped
+  };
+  void set_link(uint8_t host, Link link);
+  // The bytes that a host's link has carried, with the headers of every packet.
+  struct Traffic {
+    uint64_t sent = 0;
+    uint64_t received = 0;
+    uint64_t overflows = 0;  // frames that its queues dropped
+  };
+  Traffic traffic(uint8_t host);
 
  private:
+  using Moment = std::chrono::steady_clock::time_point;
+  struct Frame {
+    std::string bytes;  // with the device's header
+    uint64_t wire_bytes = 0;
+    bool passed_links = false;
+  };
+  // One direction of a link.
+  struct Lane {
+    Link link;
+    Moment busy_until{};
+    uint64_t carried_bytes = 0;
+    uint64_t overflows = 0;
+    // When a frame that comes `at` has passed. Nothing: the queue is full.
+    std::optional<Moment> pass(Moment at, uint64_t wire_bytes);
+  };
+
   explicit DelayLine(int device);
   void relay(const std::stop_token& stop);
-  void take(std::string frame);
+  void take(std::string_view bytes);
+  // When the frame has passed the faults on its way. Nothing: it is lost.
+  std::optional<Moment> suffer_faults(Frame& frame, Way way, Moment at);
+  void pass_on_due_frames();
+  void choose_offloads();
 
   const int device_;
   std::mutex mutex_;
@@ -63,7 +99,10 @@ class DelayLine {
   Random random_{1};
   sim::Tally tally_;
   std::map<Way, Duration> distances_;
-  std::multimap<std::chrono::steady_clock::time_point, std::string> frames_;  // of the thread alone
+  std::map<uint8_t, Lane> uplinks_;
+  std::map<uint8_t, Lane> downlinks_;
+  uint64_t frames_delayed_ = 0;
+  std::multimap<Moment, Frame> frames_;  // of the thread alone
   std::jthread thread_;
 };
 

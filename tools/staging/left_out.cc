@@ -56,7 +56,8 @@ std::vector<std::string> clients_with_hosts(const sim::Scenario& scenario) {
   std::vector<std::string> clients = sim::client_hosts(scenario);
   for (uint32_t i = 1; i <= sim::mount_count(scenario); ++i)
     clients.push_back(fmt::format("mount-{}", i));
-  const bool needed = scenario.cluster.site_latency > 0s || any_fault(scenario, strikes_clients);
+  const bool needed = scenario.cluster.network || scenario.cluster.site_latency > 0s ||
+                      any_fault(scenario, strikes_clients);
   if (!needed || clients.size() > kClientHostsMax) clients.clear();
   return clients;
 }
@@ -79,6 +80,8 @@ bool troubles_disks(const sim::Scenario& scenario) {
 
 const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario,
                              bool older_program) {
+  if (fault.kind == FaultKind::kSlowNames) return "staged hosts have addresses and no names";
+  if (fault.kind == FaultKind::kNewAddress) return "staged hosts keep their addresses";
   if (fault.victim.contains("metadata:relay") || fault.peer.contains("metadata:relay"))
     return "relays are not watched from outside";
   if (fault.victim == "mount:writing") return "a write under a lock is seen too late";
@@ -113,6 +116,11 @@ std::map<std::string, std::string> left_out(const sim::Scenario& scenario, bool 
         reasons["the clients of " + sim::describe(fault)] = spared;
   if (scenario.cluster.site_latency > 0s && sim::client_hosts(scenario).size() > kClientHostsMax)
     reasons["the sites of clients"] = "more than 32 clients share one address";
+  if (scenario.cluster.network &&
+      sim::client_hosts(scenario).size() + sim::mount_count(scenario) > kClientHostsMax)
+    reasons["the links of clients"] = "more than 32 clients share one address";
+  if (scenario.cluster.successors > 0)
+    reasons["the successors"] = "the staged cluster keeps its first metadata servers";
   if (scenario.status_every > 0s || scenario.drill != sim::Drill::kNone)
     reasons["the status and drills"] = "they are compared with simulated disks";
   if (scenario.cluster.older_build && !older_program) reasons["the older build"] = kNoOlderProgram;

@@ -223,6 +223,7 @@ Result<StagedFaults::End> StagedFaults::act(const Fault& fault, const std::strin
     case FaultKind::kClog:
     case FaultKind::kPacketLoss:
     case FaultKind::kBandwidth:
+    case FaultKind::kMtu:
     case FaultKind::kCorruption: return degrade_links(fault, victim);
     case FaultKind::kUpgrade:
     case FaultKind::kRollBack: {

@@ -179,13 +179,41 @@ Result<void> StagedNetwork::make_delay_line() {
   return {};
 }
 
-Result<void> StagedNetwork::set_distance(const std::string& from, const std::string& to,
+Result<void> StagedNetwork::add_distance(const std::string& from, const std::string& to,
                                          Duration distance) {
   const std::lock_guard lock(mutex_);
   TRY_VOID(make_delay_line());
-  delay_line_->set_distance(number_of(from), number_of(to), distance);
+  delay_line_->add_distance(number_of(from), number_of(to), distance);
   distant_.insert({from, to});
   return set_neighbour(from, to);
+}
+
+Result<void> StagedNetwork::set_link(const std::string& host, DelayLine::Link link) {
+  const std::lock_guard lock(mutex_);
+  TRY_VOID(make_delay_line());
+  delay_line_->set_link(number_of(host), link);
+  // Linux's usual congestion control, so that results do not depend on this machine's choice.
+  return within(host, [] {
+    return ip({"route", "replace", fmt::format("{}.0/24", kNetwork), "dev", kInterface, "congctl",
+               "cubic"});
+  });
+}
+
+Result<void> StagedNetwork::shape(const sim::NetworkShape& shape) {
+  for (const std::string& from : hosts_) {
+    TRY_VOID(set_link(from, {shape.bits_per_second(from) / 8, shape.queue}));
+    for (const std::string& to : hosts_) {
+      const Duration distance = shape.distance(from, to);
+      const bool limited = shape.bits_per_second(from) > 0 || shape.bits_per_second(to) > 0;
+      if (from != to && (limited || distance > 0s)) TRY_VOID(add_distance(from, to, distance));
+    }
+  }
+  return {};
+}
+
+DelayLine::Traffic StagedNetwork::traffic(const std::string& host) {
+  const std::lock_guard lock(mutex_);
+  return delay_line_ ? delay_line_->traffic(number_of(host)) : DelayLine::Traffic();
 }
 
 Result<std::function<Result<void>()>> StagedNetwork::degrade(const sim::Fault& fault,

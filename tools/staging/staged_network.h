@@ -19,6 +19,7 @@
 #include "core/base/error.h"
 #include "core/base/random.h"
 #include "sim/check/floors.h"
+#include "sim/run/scenario/named_networks.h"
 #include "sim/run/scenario/scenario.h"
 #include "tools/staging/delay_line.h"
 
@@ -51,7 +52,12 @@ class StagedNetwork {
   // DelayLine::make.
   Result<std::function<Result<void>()>> degrade(const sim::Fault& fault, const Ways& ways);
   // What `from` sends to `to` takes so much longer for good: they are in different sites.
-  Result<void> set_distance(const std::string& from, const std::string& to, Duration distance);
+  Result<void> add_distance(const std::string& from, const std::string& to, Duration distance);
+  // Gives all hosts their links and distances, once. This program's own traffic bypasses them.
+  // Errors as DelayLine::make.
+  Result<void> shape(const sim::NetworkShape& shape);
+  // Since shape().
+  DelayLine::Traffic traffic(const std::string& host);
   // Resets one connection of a server, if there is any and the kernel can.
   Result<void> reset_one(Random& random);
   void count(sim::Tally& tally);
@@ -62,6 +68,7 @@ class StagedNetwork {
   Result<void> add(const std::string& host);
   uint8_t number_of(const std::string& host) const;
   Result<void> make_delay_line();
+  Result<void> set_link(const std::string& host, DelayLine::Link link);
   // As the cuts and the delay line demand.
   Result<void> set_neighbour(const std::string& from, const std::string& to);
 

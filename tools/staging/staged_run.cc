@@ -68,7 +68,7 @@ class Run {
         recorder_(recording_, placement::Policy::parse(scenario.cluster.policy)->parity_shards()) {}
 
   Result<StagedResult> run() {
-    TRY_VOID(set_sites_apart());
+    TRY_VOID(shape_network());
     int signal = 0;
     auto done = run_with_trust(
         nullptr, client_options_,
@@ -98,12 +98,13 @@ class Run {
     return options;
   }
 
-  Result<void> set_sites_apart() {
+  Result<void> shape_network() {
     const Duration latency = scenario_.cluster.site_latency;
-    if (latency == 0s) return {};
     StagedNetwork& network = cluster_.network();
+    if (scenario_.cluster.network) TRY_VOID(network.shape(*scenario_.cluster.network));
+    if (latency == 0s) return {};
     for (const auto& [from, to] : sim::distant_pairs(scenario_))
-      if (network.has(from) && network.has(to)) TRY_VOID(network.set_distance(from, to, latency));
+      if (network.has(from) && network.has(to)) TRY_VOID(network.add_distance(from, to, latency));
     return {};
   }
 
