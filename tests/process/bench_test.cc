@@ -1,11 +1,13 @@
 // The benchmark as a guest: whatever ends it, it takes its processes and files along.
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <map>
 #include <string>
 
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 #include "tests/process/program.h"
 #include "tests/process/waiting.h"
@@ -16,6 +18,9 @@ namespace dogfs::test {
 namespace {
 
 namespace fs = std::filesystem;
+
+// The exit code for a user who may not make network namespaces.
+constexpr int kNotPermitted = 5;
 
 // Processes that were started with this text in their arguments.
 size_t processes_about(const std::string& text) {
@@ -210,6 +215,45 @@ TEST_CASE("the benchmark of trees stands beside cp -r and a command for each fil
   CHECK((lines == expected));
   CHECK(!fs::exists(place));
   CHECK_EQ(processes_about(place), 0);
+}
+
+TEST_CASE("the network benchmark sends each row over the link, and none is faster than the link") {
+  const TemporaryDirectory scratch;
+  const std::string place = scratch / "place";
+  const bool fuse = ::access("/dev/fuse", R_OK | W_OK) == 0;
+  const std::string rows = "get-r,s3-get,put,small-get";
+  const Outcome bench =
+      run(scratch, {"bench", "network", "--dir", place, "--networks", "60Mbit/10ms", "--size",
+                    "3MiB", "--rows", fuse ? rows + ",mount-write" : rows, "--json"});
+  if (bench.exit_code == kNotPermitted && bench.lines().size() == 1) {
+    MESSAGE("no network namespaces or TAP devices here");
+    return;
+  }
+  INFO(bench.out, bench.err);
+  REQUIRE_EQ(bench.exit_code, 0);
+  CHECK_EQ(bench.lines().size(), fuse ? 7 : 6);  // with plain TCP in each direction
+  for (const auto& line : bench.lines()) {
+    CHECK(line.at("simulated_seconds") > 0.01);
+    if (line.at("row") == "small-get") {
+      CHECK(line.at("round_trips") > 1);
+      continue;
+    }
+    CHECK(line.at("failed") == 0);
+    // A packet of 1,514 bytes carries 1,448.
+    const double wire_bytes = 1.04 * (3 << 20);
+    CHECK(std::max(line.at("wire_bytes_sent"), line.at("wire_bytes_received")) > wire_bytes);
+    CHECK(line.at("seconds") > 8 * wire_bytes / 60e6);
+  }
+  CHECK(!fs::exists(place));
+  CHECK_EQ(processes_about(place), 0);
+}
+
+TEST_CASE("the network benchmark refuses an unknown network before it measures another") {
+  const TemporaryDirectory scratch;
+  const Outcome bench = run(scratch, {"bench", "network", "--networks", "office,moon"});
+  CHECK_EQ(bench.exit_code, 2);
+  CHECK(bench.out.empty());
+  CHECK(bench.err.contains("moon"));
 }
 
 TEST_CASE("a benchmark without a directory for temporary files says so, and makes none elsewhere") {

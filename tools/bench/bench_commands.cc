@@ -18,6 +18,7 @@
 #include "tools/bench/metadata/removal_bench.h"
 #include "tools/bench/metadata/snapshots_bench.h"
 #include "tools/bench/mount_bench.h"
+#include "tools/bench/network/network_bench.h"
 #include "tools/bench/python_bench.h"
 #include "tools/bench/repair_bench.h"
 #include "tools/bench/security/security_bench.h"
@@ -248,6 +249,31 @@ void add_mount_bench(CLI::App& bench, Output& output) {
   mount.callback([&output, options] { measure(output, *options, run_mount_bench); });
 }
 
+void add_network_bench(CLI::App& bench, Output& output) {
+  CLI::App& network = *bench.add_subcommand(
+      "network", "Measure a client behind a narrow or long link, beside plain TCP");
+  auto options = std::make_shared<NetworkBenchOptions>();
+  output.add_json_option(network);
+  network.add_option("--dir", options->directory,
+                     "New directory for the benchmark's data [default: temporary]");
+  network
+      .add_option("--networks", options->networks,
+                  "Named networks, or links such as 10Mbit/40ms [default: "
+                  "home-line,office,data-centre,long-haul]")
+      ->delimiter(',');
+  network.add_option("--rows", options->rows, "Rows to measure [default: all]")
+      ->delimiter(',')
+      ->check(CLI::IsMember(network_row_names()));
+  network
+      .add_option("--size", options->bytes,
+                  "Bytes of a row, a put's redundancy included [default: 9 seconds of the link, at "
+                  "most 512MiB]")
+      ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::Range(NetworkBenchOptions::kBytesMin, NetworkBenchOptions::kBytesMax));
+  network.add_flag("--no-simulator", options->no_simulator, "Leave out the simulator's figures");
+  network.callback([&output, options] { measure(output, *options, run_network_bench); });
+}
+
 void add_removal_bench(CLI::App& bench, Output& output) {
   CLI::App& removal = *bench.add_subcommand(
       "removal", "Measure puts and count elections while many blocks are removed");
@@ -406,6 +432,7 @@ void add_bench_commands(CLI::App& app, Output& output) {
   add_growth_bench(app, output);
   add_namespace_bench(app, output);
   add_mount_bench(app, output);
+  add_network_bench(app, output);
   add_python_bench(app, output);
   add_removal_bench(app, output);
   add_repair_bench(app, output);

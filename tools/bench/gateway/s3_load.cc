@@ -55,17 +55,17 @@ struct S3Connection::State {
     return answer;
   }
 
-  // Looks at some of every page, as the sink of the native client does.
+  // By default looks at some of every page, as the sink of the native client does.
   bool reads(std::string_view expected) {
     constexpr size_t kPage = 4096;
-    constexpr size_t kSample = 16;
+    const size_t sample = compare == Compare::kAllBytes ? kPage : 16;
     while (!expected.empty()) {
       if (buffer.size() == 0)
         buffer.commit(socket.read_some(buffer.prepare(std::min(expected.size(), 64 * kPage))));
       const std::string_view came(static_cast<const char*>(buffer.data().data()),
                                   std::min(buffer.size(), expected.size()));
       for (size_t at = 0; at < came.size(); at += kPage)
-        if (!expected.substr(at).starts_with(came.substr(at, kSample))) return false;
+        if (!expected.substr(at).starts_with(came.substr(at, sample))) return false;
       expected.remove_prefix(came.size());
       buffer.consume(came.size());
     }
@@ -73,12 +73,15 @@ struct S3Connection::State {
   }
 
   nodes::S3Endpoint endpoint;
+  Compare compare = Compare::kHeadsOfPages;
   asio::io_context io;
   Tcp::socket socket{io};
   boost::beast::flat_buffer buffer;
 };
 
-S3Connection::S3Connection(nodes::S3Endpoint endpoint) : state_(std::make_unique<State>()) {
+S3Connection::S3Connection(nodes::S3Endpoint endpoint, Compare compare)
+    : state_(std::make_unique<State>()) {
+  state_->compare = compare;
   state_->endpoint = std::move(endpoint);
 }
 

@@ -11,7 +11,8 @@ namespace dogfs::tool {
 
 class S3Connection {
  public:
-  explicit S3Connection(nodes::S3Endpoint endpoint);
+  enum class Compare : uint8_t { kHeadsOfPages, kAllBytes };
+  explicit S3Connection(nodes::S3Endpoint endpoint, Compare compare = Compare::kHeadsOfPages);
   ~S3Connection();
 
   // With `expected` the body is compared and not kept; kCorrupt: it differs. After a connection

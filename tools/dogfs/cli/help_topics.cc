@@ -261,6 +261,7 @@ const std::vector<CommandGroup> kCommandGroups{
     {"dogfs bench data", "dogfs bench data --parts large --size 256MiB --rounds 1"},
     {"dogfs bench trees", "dogfs bench trees --files 1000 --large 256MiB"},
     {"dogfs bench mount", "dogfs bench mount --parts tree --beside /mnt/other"},
+    {"dogfs bench network", "dogfs bench network --networks office,2Mbit/300ms --rows get,put"},
     {"dogfs bench security", "dogfs bench security --rounds 1"},
     {"dogfs bench tls", "dogfs bench tls --rounds 3"},
     {"dogfs bench python", "dogfs bench python --python venv/bin/python"},

@@ -293,9 +293,13 @@ Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_
   TRY_VOID(hand_out_tokens(cluster, joining));
   TRY_VOID(start_all(cluster, later, report, replace_lost));
   if (!asked && asked.error().is(Code::kUnknown)) return fail(asked.error());  // interrupted
-  return wait_for(rest, rest.nodes(),
+  return wait_until_whole(rest, report);
+}
+
+Result<void> wait_until_whole(const LocalCluster& cluster, const Report& report) {
+  return wait_for(cluster, cluster.nodes(),
                   [&](Env& env, nodes::Client& client, ClusterJoining& started) {
-                    return wait_until_up(env, client, started, rest, report);
+                    return wait_until_up(env, client, started, cluster, report);
                   });
 }
 

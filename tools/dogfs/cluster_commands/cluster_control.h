@@ -22,6 +22,8 @@ using Report = std::function<void(const LocalNode& node, const std::string& done
 // somebody else listens where a server should. Servers that were started stay up.
 // `replace_lost`: as LocalCluster::start.
 Result<void> bring_up(LocalCluster& cluster, const Report& report, bool replace_lost = false);
+// Only the waiting of bring_up(), for a caller that has started all servers itself.
+Result<void> wait_until_whole(const LocalCluster& cluster, const Report& report);
 // Starts one server and waits until it has joined the cluster, or for a chunk server until it
 // listens while too few metadata servers run. kExists when it runs or its address is taken;
 // kDeadline when it runs and does not join; its own error when it ended by itself.

@@ -1,0 +1,15 @@
+#pragma once
+// The rows of `bench network` whose time is that of their round trips. Each function repeats its
+// operation behind the client's link and gives the median seconds. The first failure ends it.
+// They block.
+
+#include "tools/bench/network/network_scene.h"
+
+namespace dogfs::tool {
+
+// `dogfs stat` with the addresses of all metadata servers, the start of its process included.
+Result<double> time_stat_command(NetworkScene& scene);
+// A connected client puts a new file of 64 KiB, or gets such a file that it has not seen before.
+Result<double> time_small_transfer(NetworkScene& scene, bool upload);
+
+}  // namespace dogfs::tool

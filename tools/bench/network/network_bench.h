@@ -1,0 +1,35 @@
+#pragma once
+// `dogfs bench network`: a client of a secure cluster behind a link of a staged network. Each row
+// is compared with plain TCP on that link, and with the same work in the simulator.
+// tools/manual/measuring.md explains the rows and columns.
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/limits.h"
+
+namespace dogfs::tool {
+
+class Output;
+
+struct NetworkBenchOptions {
+  static constexpr uint64_t kBytesMin = limits::kMiB;
+  static constexpr uint64_t kBytesMax = uint64_t{4} * limits::kGiB;  // an S3 object is in memory
+
+  std::filesystem::path directory;  // empty: a temporary one
+  std::vector<std::string> networks{"home-line", "office", "data-centre", "long-haul"};
+  std::vector<std::string> rows;  // empty: all that suit the network and this user's rights
+  uint64_t bytes = 0;             // 0: by the link's rate
+  bool no_simulator = false;
+};
+
+std::vector<std::string> network_row_names();
+
+// To be called before the program has a second thread. A row that fails is reported, and the others
+// continue. kInvalid: an unknown network. kDenied: the user may not stage networks.
+Result<void> run_network_bench(Output& output, const NetworkBenchOptions& options, int& signal);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,15 @@
+#pragma once
+// The baseline of `bench network`: one new TCP connection between the client's host and that of a
+// chunk server carries bytes from memory to memory. It has the kernel's default buffers and no TLS.
+// Blocks.
+
+#include <cstdint>
+
+#include "tools/bench/network/network_scene.h"
+
+namespace dogfs::tool {
+
+// The time lasts from the first packet until the client knows that all bytes have arrived.
+Result<Crossing> measure_plain_transfer(NetworkScene& scene, uint64_t bytes, bool upload);
+
+}  // namespace dogfs::tool

@@ -1,0 +1,26 @@
+#pragma once
+// The rows of `bench network` that move many bytes over the client's link: by commands, through a
+// gateway or through a mount, all on the client's host. Every byte that arrives is compared with
+// its source. Blocks.
+
+#include <cstdint>
+#include <string>
+
+#include "tools/bench/network/network_scene.h"
+
+namespace dogfs::tool {
+
+struct LinkTransfer {
+  enum class Through : uint8_t { kCommand, kGateway, kMount };
+
+  std::string name;  // of a new top-level directory
+  Through through = Through::kCommand;
+  bool upload = false;
+  uint32_t files = 1;  // only a command moves several
+  uint64_t file_bytes = 0;
+};
+
+// A failure of the transfer is part of the result. An error means that it could not be prepared.
+Result<Crossing> measure_link_transfer(NetworkScene& scene, const LinkTransfer& transfer);
+
+}  // namespace dogfs::tool
