@@ -4,12 +4,8 @@
 
 #include <netdb.h>
 
-#include "core/env/event.h"
-
 namespace dogfs::net {
 namespace {
-
-constexpr size_t kNamesMax = 64;  // looked up at a time
 
 class LookUpJob final : public Job {
  public:
@@ -59,36 +55,37 @@ Result<Addresses> look_up(const std::string& host) {
   return addresses;
 }
 
-struct NameLookup::Answer {
-  explicit Answer(Env& env) : is_there(env) {}
-  Result<Addresses> found;
-  Event is_there;
-};
+NameLookup::NameLookup(std::shared_ptr<Gate> gate)
+    : threads_(NameCache::kLookUpsMax, std::move(gate)),
+      cache_([this](const std::string& host, OperationRef op) { return ask(host, op); }) {}
 
-NameLookup::NameLookup(Operations& operations, std::shared_ptr<Gate> gate)
-    : operations_(operations), threads_(kNamesMax, std::move(gate)) {}
-
-Task<Result<Addresses>> NameLookup::find(Env& env, std::string host) {
-  const auto asked = asked_.find(host);
-  if (asked == asked_.end() && asked_.size() >= kNamesMax)
-    co_return fail(Code::kUnavailable, "{} other names are being looked up", asked_.size());
-  const auto answer = asked != asked_.end() ? asked->second : ask(env, host);
-  co_await answer->is_there.wait();
-  co_return answer->found;
+bool NameLookup::knows(const std::string& host) const {
+  error_code error;
+  asio::ip::make_address(host, error);
+  return !error || cache_.knows(host);
 }
 
-// The lookup is shared and belongs to no caller, because a caller may give up.
-std::shared_ptr<NameLookup::Answer> NameLookup::ask(Env& env, std::string host) {
-  const auto answer = std::make_shared<Answer>(env);
+Task<Result<Addresses>> NameLookup::find(Env& env, std::string host) {
+  error_code error;
+  const auto numeric = asio::ip::make_address(host, error);
+  if (!error) co_return Addresses{numeric};
+  CO_TRY(texts, co_await cache_.find(env, std::move(host)));
+  Addresses addresses;
+  for (const std::string& text : texts)
+    if (const auto address = asio::ip::make_address(text, error); !error)
+      addresses.push_back(address);
+  co_return addresses;
+}
+
+NameCache::Collect NameLookup::ask(const std::string& host, OperationRef op) {
   const auto job = std::make_shared<LookUpJob>(host);
-  const OperationRef op = operations_.park([this, host, answer, job](error_code, size_t) {
-    answer->found = std::move(job->found);
-    answer->is_there.set();
-    asked_.erase(host);
-  });
-  asked_.emplace(std::move(host), answer);
   threads_.run(job, 0, op);
-  return answer;
+  return [job]() -> NameCache::Answer {
+    TRY(addresses, std::move(job->found));
+    std::vector<std::string> texts;
+    for (const asio::ip::address& address : addresses) texts.push_back(address.to_string());
+    return texts;
+  };
 }
 
 }  // namespace dogfs::net

@@ -1,9 +1,8 @@
 #pragma once
 // NameLookup: resolves host names through the operating system (/etc/hosts, DNS). Each name gets a
 // thread of its own, so a silent DNS server delays neither other names nor the program's exit.
-// Callers that ask for the same name share one lookup. Owned by the process's network; one thread.
+// A NameCache keeps the answers. Owned by the process's network; one thread.
 
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,6 +11,7 @@
 
 #include "core/base/error.h"
 #include "core/env/env.h"
+#include "core/env/name_cache.h"
 #include "net/blocking_pool.h"
 
 namespace dogfs::net {
@@ -24,18 +24,17 @@ Result<Addresses> look_up(const std::string& host);
 
 class NameLookup {
  public:
-  NameLookup(Operations& operations, std::shared_ptr<Gate> gate);
+  explicit NameLookup(std::shared_ptr<Gate> gate);
 
-  // As look_up(). Also kUnavailable when too many other lookups are pending.
+  // As in NameCache. A numeric host needs no look-up.
+  bool knows(const std::string& host) const;
   Task<Result<Addresses>> find(Env& env, std::string host);
 
  private:
-  struct Answer;
-  std::shared_ptr<Answer> ask(Env& env, std::string host);
+  NameCache::Collect ask(const std::string& host, OperationRef op);
 
-  Operations& operations_;
   BlockingPool threads_;
-  std::map<std::string, std::shared_ptr<Answer>> asked_;  // being looked up
+  NameCache cache_;
 };
 
 }  // namespace dogfs::net

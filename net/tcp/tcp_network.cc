@@ -10,11 +10,11 @@
 
 namespace dogfs::net {
 
-Task<Result<Addresses>> TcpNetwork::addresses_of(std::string host) {
-  error_code error;
-  const auto numeric = asio::ip::make_address(host, error);
-  if (!error) co_return Addresses{numeric};
-  co_return co_await names_.find(*env_, std::move(host));
+bool TcpNetwork::knows(const std::string& host) const { return names_.knows(host); }
+
+Task<Result<void>> TcpNetwork::resolve(std::string host) {
+  if (!knows(host)) CO_TRY_VOID(co_await names_.find(*env_, std::move(host)));
+  co_return Result<void>();
 }
 
 Task<Result<Stream>> TcpNetwork::connect(Address address) {
@@ -26,7 +26,7 @@ Task<Result<Stream>> TcpNetwork::connect_within(Address address, Enclosure enclo
   const auto refused = [&address](const std::string& reason) {
     return fail(Code::kUnavailable, "cannot connect to {}: {}", address.to_string(), reason);
   };
-  const auto addresses = co_await addresses_of(address.host);
+  const auto addresses = co_await names_.find(*env_, address.host);
   if (!addresses) co_return refused(addresses.error().message);
   auto attempt =
       std::make_shared<TcpConnect>(io_, operations_, endpoints_in_turn(*addresses, address.port));

@@ -30,12 +30,14 @@ class TcpNetwork final : public Network {
              MovedServers moved = {}, PortSharing sharing = PortSharing::kNone)
       : io_(io),
         operations_(operations),
-        names_(operations, std::move(gate)),
+        names_(std::move(gate)),
         moved_(std::move(moved)),
         sharing_(sharing) {}
   // The Env is made after the parts of which it consists.
   void attach(Env& env) { env_ = &env; }
 
+  bool knows(const std::string& host) const override;
+  Task<Result<void>> resolve(std::string host) override;
   Task<Result<Stream>> connect(Address address) override;
   // The same to a numeric address. `enclose` runs the step that opens the socket, perhaps in
   // another network namespace.
@@ -51,7 +53,6 @@ class TcpNetwork final : public Network {
   size_t connections_max() const override;
 
  private:
-  Task<Result<Addresses>> addresses_of(std::string host);
   MutualTls& tls();
 
   asio::io_context& io_;

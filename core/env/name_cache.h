@@ -1,0 +1,52 @@
+#pragma once
+// NameCache: the last answer of the name server for each host name. A world's Network owns it, and
+// puts it behind knows(), resolve() and connect(). One thread; it uses only its node's clock.
+//
+// Only the first use of a name waits for the name server. Later uses ask again in the background,
+// so a name that has moved is noticed by the next attempt to connect. A look-up belongs to no
+// caller: its answer is kept however late it comes. While the name server fails, the last answer
+// stays. It is dropped when the name server says that the name no longer exists.
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/env/env.h"
+
+namespace dogfs {
+
+class NameCache {
+ public:
+  // At least one numeric address, in the order to try them. kNotFound: there is no such name. Any
+  // other error: the look-up failed for now.
+  using Answer = Result<std::vector<std::string>>;
+  // Begins a look-up. The world completes `op` when it has ended, and the cache then calls the
+  // returned function once, for the answer. Nothing is called after the node was killed.
+  using Collect = std::move_only_function<Answer()>;
+  using LookUp = std::move_only_function<Collect(const std::string& host, OperationRef op)>;
+
+  static constexpr size_t kLookUpsMax = 64;  // at a time
+
+  explicit NameCache(LookUp look_up);
+  ~NameCache();
+  NameCache(const NameCache&) = delete;
+  NameCache& operator=(const NameCache&) = delete;
+
+  // Whether find() has an answer to fall back on.
+  bool knows(const std::string& host) const;
+  // Errors: kUnavailable, with the name and the cause. May be cancelled.
+  Task<Answer> find(Env& env, std::string host);
+
+ private:
+  struct Name;
+  void ask(Env& env, const std::string& host, const std::shared_ptr<Name>& name);
+  void make_room();
+
+  LookUp look_up_;
+  std::map<std::string, std::shared_ptr<Name>> names_;
+};
+
+}  // namespace dogfs
