@@ -217,26 +217,36 @@ Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string p
 }
 
 Task<> remove_parts(nodes::Client& client, std::string path) {
+  co_await remove_left_parts(client, co_await find_left_parts(client, std::move(path)));
+}
+
+Task<> remove_left_parts(nodes::Client& client, std::vector<std::string> parts) {
+  for (const std::string& part : parts) (void)co_await client.remove(part, false, true);
+}
+
+Task<std::vector<std::string>> find_left_parts(nodes::Client& client, std::string path) {
+  std::vector<std::string> parts;
   constexpr uint32_t kListed = 8;  // mostly there is none
   const std::string directory = parent_path(path);
   const std::string begin = (co_await remote_part_begin(client, path)).value_or("");
-  if (begin.empty()) co_return;
+  if (begin.empty()) co_return parts;
   nodes::DirectoryPages pages(client, {.path = directory, .after = begin, .limit = kListed});
   while (!pages.at_end()) {
     const auto page = co_await pages.next();
-    if (!page) co_return;
+    if (!page) co_return parts;
     for (const auto& entry : *page) {
       const std::string& name = entry.name;
-      if (!name.starts_with(begin)) co_return;
+      if (!name.starts_with(begin)) co_return parts;
       const size_t suffix = name.find(kPartSuffix, begin.size());
       if (suffix == name.npos) continue;
       // Behind the suffix a piece has its offset.
       const std::string_view part = std::string_view(name).substr(0, suffix + kPartSuffix.size());
       const bool is_part = part_version(begin, part).size() == kPartDigestDigits;
       if (is_part && entry.attributes.kind == metadata::EntryKind::kFile)
-        (void)co_await client.remove(path_below(directory, name), false, true);
+        parts.push_back(path_below(directory, name));
     }
   }
+  co_return parts;
 }
 
 }  // namespace dogfs::procedures

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "core/base/error.h"
 #include "core/env/task.h"
@@ -39,5 +40,8 @@ Task<Result<std::string>> remote_part_begin(nodes::Client& client, std::string p
 
 // What a put that can go on has left of the same file, which is whole now.
 Task<> remove_parts(nodes::Client& client, std::string path);
+// The same in two steps, so that the search can run beside a put.
+Task<std::vector<std::string>> find_left_parts(nodes::Client& client, std::string path);
+Task<> remove_left_parts(nodes::Client& client, std::vector<std::string> parts);
 
 }  // namespace dogfs::procedures

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <sys/sysmacros.h>
 
+#include "core/env/nursery.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/acl.h"
 #include "nodes/client/byte_copy.h"
@@ -123,18 +124,24 @@ Task<bool> is_being_converted(nodes::Client& client, std::string path) {
   });
 }
 
+// The blocks may lie in a metadata group that is down, and the attributes are still of use.
+Task<> add_stored_policy(nodes::Client& client, std::string path, metadata::Attributes attributes,
+                         json& row) {
+  const auto stored = co_await nodes::find_stored_policy(client, path, std::move(attributes));
+  if (stored && stored->weakest) row["policy"] = stored->weakest->text();
+  if (!stored || !stored->is_weak()) co_return;
+  row["weaker_than"] = stored->demanded->text();
+  if (co_await is_being_converted(client, path)) row["converting"] = true;
+}
+
 Task<Result<void>> show_path(Context context, bool& first, std::string path) {
   CO_TRY(found, co_await context.client.stat(path));
   json row = stat_row(path, found.attributes);
-  co_await add_holes_and_device(context.client, path, found.attributes, row);
-  if (found.attributes.blocks > 0) {
-    // The blocks may lie in a metadata group that is down, and the attributes are still of use.
-    const auto stored = co_await nodes::find_stored_policy(context.client, path);
-    if (stored && stored->weakest) row["policy"] = stored->weakest->text();
-    if (stored && stored->is_weak()) row["weaker_than"] = stored->demanded->text();
-    if (row.contains("weaker_than") && co_await is_being_converted(context.client, path))
-      row["converting"] = true;
-  }
+  co_await nursery(context.env, [&](Nursery& children) {
+    children.spawn(add_holes_and_device(context.client, path, found.attributes, row));
+    children.spawn(add_stored_policy(context.client, path, found.attributes, row));
+    return children.join();
+  });
   Output& output = context.output;
   output.object(row);
   if (!std::exchange(first, false)) output.line("");

@@ -6,7 +6,10 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/env/both.h"
 #include "nodes/client/procedures/continued_put.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/session.h"
 #include "tools/client/file_version.h"
 #include "tools/dogfs/cli/last_name.h"
 #include "tools/dogfs/cli/output.h"
@@ -103,6 +106,7 @@ Result<nodes::PutOptions> put_options(const Put& request) {
 struct Place {
   std::string path;
   bool into = false;
+  bool is_free = false;  // nothing has this path
   Result<std::string> of(const std::string& local) const {
     const std::string name = last_name(local);
     const bool nameless = name.empty() || name == "." || name == "..";  // all that is in it
@@ -117,15 +121,14 @@ Task<Result<Place>> find_place(nodes::Client& client, std::string typed) {
   if (names_directory(typed)) co_return Place{path, true};
   auto found = co_await client.attributes(path);
   if (!found && !found.error().is(Code::kNotFound)) co_return fail(std::move(found).error());
-  co_return Place{path, found && found->kind == metadata::EntryKind::kDirectory};
+  co_return Place{path, found && found->kind == metadata::EntryKind::kDirectory, !found};
 }
 
 // The same for several things, or a directory.
 Task<Result<Place>> find_directory(nodes::Client& client, std::string typed, bool several) {
   CO_TRY(place, co_await find_place(client, typed));
   if (place.into) co_return place;
-  const auto found = co_await client.attributes(place.path);
-  if (found)
+  if (!place.is_free)
     co_return fail(Code::kExists, "{} is a file; several sources, or a directory, need a directory",
                    place.path);
   if (several)
@@ -200,9 +203,12 @@ Task<Result<void>> put_one(Context context, Put request, TransferRules rules, st
                            {"blocks_below_full_width", done.blocks_below_full_width},
                            {"deduplicated_bytes", done.deduplicated_bytes}});
   } else {
-    CO_TRY(stored,
-           co_await put_file(context.client, *source, path, request.before(), std::move(options)));
-    co_await procedures::remove_parts(context.client, path);
+    const Before before = place.is_free && !request.as_new ? Before::kNothing : request.before();
+    auto [outcome, parts] = co_await both(
+        context.env, put_file(context.client, *source, path, before, std::move(options)),
+        procedures::find_left_parts(context.client, path));
+    CO_TRY(stored, std::move(outcome));
+    co_await procedures::remove_left_parts(context.client, std::move(parts));
     context.output.object({{"put", path},
                            {"bytes", stored.bytes},
                            {"blocks_below_full_width", stored.blocks_below_full_width},
@@ -266,7 +272,7 @@ Task<Result<void>> put_many(Context context, Put request, TransferRules rules,
   co_return Result<void>();
 }
 
-Task<Result<void>> put(Context context, Put request) {
+Task<Result<void>> put_sources(Context context, Put request) {
   CO_TRY(options, put_options(request));
   std::vector<std::string> typed{request.local};
   typed.insert(typed.end(), request.others.begin(), request.others.end() - 1);
@@ -279,6 +285,25 @@ Task<Result<void>> put(Context context, Put request) {
     co_return co_await put_many(context, request, std::move(rules), std::move(locals),
                                 std::move(options));
   co_return co_await put_one(context, request, std::move(rules), locals[0], std::move(options));
+}
+
+// The first change reports it if there is no session.
+Task<> open_session_early(nodes::Client& client) {
+  (void)co_await client.put_parts().session.inline_bytes();
+}
+
+Task<> put_beside_opening(Nursery& children, Context context, Put request, Result<void>& result) {
+  children.spawn(open_session_early(context.client));
+  result = co_await put_sources(context, std::move(request));
+}
+
+// The session opens in the round trip that looks at the target.
+Task<Result<void>> put(Context context, Put request) {
+  Result<void> result;
+  co_await nursery(context.env, [&](Nursery& children) {
+    return put_beside_opening(children, context, std::move(request), result);
+  });
+  co_return result;
 }
 
 // --- get ---
@@ -344,9 +369,11 @@ Task<Result<void>> get_one(Context context, Get request, TransferRules rules, st
   co_return Result<void>();
 }
 
-// Several things go into a local directory; a single one may become what is named.
+// Several things go into a local directory; a single one may become what is named. `single`
+// is the answer for the only path, if the caller has asked already.
 Task<Result<void>> get_many(Context context, Get request, TransferRules rules,
-                            std::vector<std::string> paths) {
+                            std::vector<std::string> paths,
+                            std::optional<nodes::StatResult> single = {}) {
   if (request.prints_bytes())
     co_return fail(
         Code::kInvalid,
@@ -365,7 +392,8 @@ Task<Result<void>> get_many(Context context, Get request, TransferRules rules,
   Transfers transfers(context, rules.transfers);
   std::vector<FileCopy> files;
   for (const std::string& path : paths) {
-    const auto found = co_await context.client.stat(path);
+    Result<nodes::StatResult> found = single.value_or(nodes::StatResult());
+    if (!single) found = co_await context.client.stat(path);
     const bool by_name = into && path != "/" && !dotted.contains(path);
     const std::string to = by_name ? below_local(local, last_name(path)) : local;
     if (!found) {
@@ -402,7 +430,7 @@ Task<Result<void>> get(Context context, Get request) {
   CO_TRY(found, co_await context.client.stat(paths[0]));
   const bool tree = found.attributes.kind == metadata::EntryKind::kDirectory && request.recursive;
   const bool link = !found.attributes.link_target.empty() && request.tree.links == Symlinks::kKept;
-  if (tree || link) co_return co_await get_many(context, request, rules, std::move(paths));
+  if (tree || link) co_return co_await get_many(context, request, rules, std::move(paths), found);
   co_return co_await get_one(context, request, rules, paths[0], found.attributes);
 }
 

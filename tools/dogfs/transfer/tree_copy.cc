@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "core/env/both.h"
 #include "core/env/perform_all.h"
 #include "core/namespace/api/path.h"
 #include "tools/dogfs/transfer/carried_attributes.h"
@@ -73,6 +74,21 @@ Tree without_linked(Transfers& transfers, Tree tree, const std::string& local) {
     }
   }
   return rest;
+}
+
+Task<> keep_top(nodes::Client& client, std::string path, Result<CarriedAttributes>& top) {
+  top = co_await top_attributes(client, std::move(path));
+}
+
+// Also warns if the tree has versions.
+Task<Result<CarriedAttributes>> look_at_top(Context context, std::string path) {
+  Result<CarriedAttributes> top;
+  co_await nursery(context.env, [&](Nursery& children) {
+    children.spawn(keep_top(context.client, path, top));
+    children.spawn(note_omitted_versions(context.client, context.output, path));
+    return children.join();
+  });
+  co_return top;
 }
 
 }  // namespace
@@ -199,10 +215,11 @@ Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string 
   CO_TRY_VOID(transfers.fetched_links().check_not_among(local));
   const Context& context = transfers.context();
   const Selection selection(std::move(filter), path);
-  CO_TRY(tree,
-         co_await walk_remote_tree(context.env, context.client, path, Hidden::kSkipped, selection));
-  CO_TRY(top, co_await top_attributes(context.client, path));
-  co_await note_omitted_versions(context.client, context.output, path);
+  auto [walked, of_top] = co_await both(
+      context.env, walk_remote_tree(context.env, context.client, path, Hidden::kSkipped, selection),
+      look_at_top(context, path));
+  CO_TRY(tree, std::move(walked));
+  CO_TRY(top, std::move(of_top));
   tree = without_linked(transfers, fetchable_entries(transfers, std::move(tree), selection), local);
   transfers.writable().unlock(local, top, tree);
   CO_TRY(made, co_await make_local_directories(transfers, local, top, directories_of(tree)));

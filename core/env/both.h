@@ -1,0 +1,27 @@
+#pragma once
+// both: awaits two independent tasks side by side, so that two questions cost one round trip. It
+// returns when both have ended. Cancelling the caller cancels both.
+
+#include <optional>
+#include <utility>
+
+#include "core/env/deadline.h"
+#include "core/env/nursery.h"
+
+namespace dogfs {
+
+template <class First, class Second>
+Task<std::pair<First, Second>> both(Env& env, Task<First> first, Task<Second> second) {
+  std::optional<First> of_first;
+  std::optional<Second> of_second;
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(within_detail::keep_result(std::move(first), of_first));
+    children.spawn(within_detail::keep_result(std::move(second), of_second));
+    return children.join();
+  });
+  // A child that throws operation_aborted of itself ends quietly.
+  if (!of_first || !of_second) throw boost::system::system_error(asio::error::operation_aborted);
+  co_return std::pair(*std::move(of_first), *std::move(of_second));
+}
+
+}  // namespace dogfs
