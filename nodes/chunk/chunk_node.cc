@@ -14,6 +14,7 @@
 #include "nodes/chunk/disk_balancer.h"
 #include "nodes/chunk/disk_returns.h"
 #include "nodes/chunk/heartbeat_trigger.h"
+#include "nodes/chunk/member_file.h"
 #include "nodes/chunk/part_service.h"
 #include "nodes/chunk/shard_service.h"
 #include "nodes/chunk/shard_uploads.h"
@@ -40,18 +41,20 @@ std::vector<TrustFile::Directory> usable_directories(chunk::Disks& disks) {
 // Everything of a server, in the order of dependence; the second half when its store is open.
 struct ChunkNode::Parts {
   Parts(Env& env, const ChunkNodeOptions& options, std::optional<chunk::StoreIdentity> identity,
-        std::vector<Address> servers)
+        const std::vector<Address>& servers, SavedMembers saved)
       : rpc_client(env, {.cluster = identity ? identity->cluster : options.cluster,
                          .node = identity ? identity->node : NodeId(),
                          .store = identity ? identity->store : StoreId(),
                          .credentials = {}}),
         metadata(env, rpc_client,
-                 {.servers = std::move(servers),
+                 {.servers = servers,
                   .attempt_limit = 2 * Heartbeat::kInterval,
-                  .stranger = [&env](const Address& server) {
-                    env.log().warning("{} is a chunk server; --join takes metadata servers",
-                                      server.to_string());
-                  }}) {}
+                  .stranger =
+                      [&env](const Address& server) {
+                        env.log().warning("{} is a chunk server; --join takes metadata servers",
+                                          server.to_string());
+                      },
+                  .members = std::make_shared<KnownMembers>(servers, std::move(saved))}) {}
 
   struct Serving {
     struct Disks {
@@ -176,7 +179,9 @@ Task<Result<void>> ChunkNode::run() {
   CO_TRY_VOID(co_await trust_->load());
   std::vector<Address> servers = trust_->with_token_servers(options_.metadata);
   if (servers.empty()) co_return fail(Code::kInvalid, "no metadata server is named; add --join");
-  parts_ = std::make_unique<Parts>(env_, options_, identity, std::move(servers));
+  member_file_ = std::make_unique<MemberFile>(env_, *disks_, servers);
+  SavedMembers saved = co_await member_file_->read(identity ? identity->cluster : ClusterId());
+  parts_ = std::make_unique<Parts>(env_, options_, identity, servers, std::move(saved));
   CO_TRY(listener, env_.network().listen(options_.listen));
   if (options_.listening) options_.listening();
   co_await nursery(env_, [&](Nursery& children) {
@@ -207,6 +212,7 @@ Task<> ChunkNode::serve(Nursery& children, std::optional<chunk::StoreIdentity> i
   children.spawn(parts_->serving->balancer.run());
   children.spawn(parts_->serving->returns.run());
   children.spawn(stay_known());
+  children.spawn(member_file_->run());
   const chunk::StoreIdentity& own = disks_->identity();
   children.spawn(trust_->run(parts_->metadata, {own.node, own.store, options_.name}));
   while (!failure_) co_await failed_.wait();

@@ -34,6 +34,7 @@ class Nursery;
 namespace dogfs::nodes {
 
 class DirectoryStarts;
+class MemberFile;
 class ServerTrust;
 
 struct ChunkNodeOptions {
@@ -94,6 +95,7 @@ class ChunkNode {
   const ChunkNodeOptions options_;
   std::unique_ptr<chunk::Disks> disks_;
   std::unique_ptr<ServerTrust> trust_;
+  std::unique_ptr<MemberFile> member_file_;
   std::unique_ptr<Parts> parts_;
   Event failed_;
   std::optional<Error> failure_;

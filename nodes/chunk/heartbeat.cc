@@ -64,6 +64,24 @@ void add_logs_to_page(const std::vector<chunk::ShardName>& logs, const chunk::Sh
   while (page.size() > kReportPage) page.pop_back();
 }
 
+bool has_slow_disk(const chunk::Disks& disks) {
+  for (size_t i = 0; i < disks.count(); ++i)
+    if (disks.slow(i)) return true;
+  return false;
+}
+
+// A removed metadata server stays in the map, as draining.
+std::vector<Address> metadata_servers_in(const placement::ClusterMap& map) {
+  std::vector<Address> servers;
+  for (const auto& [id, node] : map.nodes()) {
+    if (node.kind != placement::NodeKind::kMetadata ||
+        node.state >= placement::NodeState::kDraining)
+      continue;
+    if (auto address = Address::parse(node.address)) servers.push_back(*std::move(address));
+  }
+  return servers;
+}
+
 // `scrub`: null before there is one.
 template <class Request>
 Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request) {
@@ -267,6 +285,9 @@ Task<Result<void>> Heartbeat::send(proto::HeartbeatRequest request) {
     request.mutable_reported()->set_missing(sums->missing);
     request.mutable_reported()->set_unknown(sums->unknown);
   }
+  if (const auto leader = parts_.metadata.leader())
+    request.set_leader_round_trip_us(
+        proto::microseconds_of(parts_.rpc.estimate(*leader).round_trip));
   witness_.tell(*request.mutable_furthest());
   const Instant begun = env_.now();
   // While the leader is sought, a repair may bring a shard that a verdict calls lost.
@@ -337,6 +358,10 @@ Heartbeat::Told Heartbeat::tell_work(const std::function<bool(BlockId)>& wanted,
     proto::encode(verdict, *request.add_verdicts());
   for (const BlockId block : told.unsalvageable) request.add_unsalvageable(block.value);
   for (const uint64_t task : parts_.rewriter.unfinished()) request.add_rewrites(task);
+  // A server with a hung disk must not keep its tasks.
+  if (!has_slow_disk(parts_.disks))
+    for (const auto& blocks : {parts_.rebuilder.unfinished(), parts_.worker.unfinished()})
+      for (const BlockId block : blocks) request.add_working_on(block.value);
   request.set_repair_trouble(parts_.rebuilder.trouble());
   name_latest_blocks(request);
   return told;
@@ -419,7 +444,12 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
   if (reply.report_wanted()) report_wanted_.set();
   if (!reply.has_map()) return {};
   TRY(changes, proto::decode(reply.map()));
+  const bool of_members =
+      std::ranges::count(changes.nodes, placement::NodeKind::kMetadata, &placement::Node::kind) > 0;
   map_.merge(std::move(changes));
+  if (of_members)
+    parts_.metadata.members()->learn(parts_.disks.identity().cluster, metadata_servers_in(map_),
+                                     parts_.metadata.leader());
   return {};
 }
 

@@ -115,7 +115,8 @@ struct Client::Parts {
         calls(env, rpc,
               {.servers = options.metadata,
                .refused_limit = options.refused_limit,
-               .stale = options.stale}),
+               .stale = options.stale,
+               .members = std::make_shared<KnownMembers>(options.metadata, options.saved)}),
         reads({env, rpc, calls}, health, options),
         keys(env) {}
 
@@ -170,7 +171,7 @@ Task<> Client::Parts::run(Nursery& background) {
     ~Leave() { reads.background = nullptr; }
   } const leave{reads};
   reads.background = &background;
-  co_await rpc.run();
+  co_await calls.run();
 }
 
 ReadCounts Client::read_counts() const {
@@ -184,6 +185,8 @@ size_t Client::groups() const { return parts_->calls.routes().groups().size(); }
 GroupId Client::group_of(std::string path) const {
   return parts_->calls.routes().group_of(RouteKey{.path = std::move(path)});
 }
+
+const std::shared_ptr<KnownMembers>& Client::members() const { return parts_->calls.members(); }
 
 LogIndex Client::last_position() const { return session_->last_position(); }
 
@@ -620,6 +623,15 @@ Task<std::vector<MetadataServer>> Client::metadata_status() {
     servers.push_back({address, fail(Code::kUnavailable, "it was not asked")});
   co_await nursery(parts_->env,
                    [&](Nursery& children) { return parts_->ask_all(children, servers); });
+  if (std::ranges::any_of(servers, [](const auto& server) { return server.status.has_value(); }))
+    co_return servers;
+  std::vector<MetadataServer> learned;
+  for (const Address& address : members()->all())
+    if (std::ranges::count(parts_->options.metadata, address) == 0)
+      learned.push_back({address, fail(Code::kUnavailable, "it was not asked")});
+  co_await nursery(parts_->env,
+                   [&](Nursery& children) { return parts_->ask_all(children, learned); });
+  std::ranges::move(learned, std::back_inserter(servers));
   co_return servers;
 }
 

@@ -37,6 +37,8 @@ class Env;
 
 namespace dogfs::nodes {
 
+class KnownMembers;
+
 struct StatResult {
   metadata::Attributes attributes;
   LogIndex position;
@@ -300,8 +302,10 @@ class Client {
   // Makes every metadata server believe the clocks that it hears, after a jump that no second
   // machine can confirm. For administrators. An error names a server that was not told.
   Task<Result<ClusterTime>> accept_time();
-  // Asks every metadata server of ClientOptions.
+  // Asks every metadata server of ClientOptions; if none answers, the other known members, too.
   Task<std::vector<MetadataServer>> metadata_status();
+  // The metadata servers as this client knows them, to share with other callers of the program.
+  const std::shared_ptr<KnownMembers>& members() const;
 
   // How many metadata groups the client has heard of, and which of them probably has the name at
   // `path`. A call of attributes() for a directory above the name improves the guess.

@@ -154,7 +154,7 @@ Task<Result<GroupView>> GroupAdmin::view() {
   Result<GroupView> view = fail(Code::kUnavailable, "no metadata server was asked");
   // Of a follower, which may not know the newest users, or of a server without a certificate yet.
   std::optional<Error> denial;
-  bool admitted = false;
+  std::optional<Error> follower;  // says more than the error of a server that has departed
   std::vector<Address> servers = calls_.members()->all();
   std::ranges::partition(servers, [this](const Address& server) {
     return server == calls_.leader() && rpc_.is_connected(server);
@@ -165,14 +165,14 @@ Task<Result<GroupView>> GroupAdmin::view() {
     if (view) co_return view;
     if (view.error().is(Code::kDenied) || rpc_.distrusts(server))
       denial = Error{Code::kDenied, view.error().message};
-    admitted = admitted || view.error().is(Code::kNotLeader);
+    if (view.error().is(Code::kNotLeader)) follower = view.error();
     if (leader.host.empty() || leader == server) continue;
     Address ignored;
     if (auto from_leader = co_await ask(leader, ignored)) co_return from_leader;
   }
-  if (denial && !admitted) co_return fail(*denial);
+  if (denial && !follower) co_return fail(*denial);
   co_return fail(Code::kUnavailable, "the metadata servers have no leader at the moment: {}",
-                 view.error().message);
+                 follower.value_or(view.error()).message);
 }
 
 // Who replaces a server has often lost it a moment ago, and it may have been the leader.
@@ -275,8 +275,10 @@ Task<Result<GroupsView>> GroupAdmin::change_groups(GroupsChange change) {
   request.set_at(change.at);
   request.set_into(change.into);
   for (std::string& server : change.servers) request.add_servers(std::move(server));
-  CO_TRY(answer,
-         co_await calls_.ask(rpc::Method::kChangeGroups, rpc::serialize(request), kChangeLimit));
+  // A split needs an election and several surveys.
+  const Duration limit =
+      change.action == GroupsChange::Action::kSplit ? waits::kProcedure : kChangeLimit;
+  CO_TRY(answer, co_await calls_.ask(rpc::Method::kChangeGroups, rpc::serialize(request), limit));
   proto::ChangeGroupsReply reply;
   CO_TRY_VOID(rpc::parse(answer.body, reply));
   GroupsView view{.plan = {reply.plan().begin(), reply.plan().end()},

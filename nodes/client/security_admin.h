@@ -68,7 +68,7 @@ class SecurityAdmin {
  public:
   SecurityAdmin(Env& env, MetadataCallOptions options, ClusterId cluster = {},
                 Duration limit = 10s);
-  Task<> run() { return rpc_.run(); }
+  Task<> run() { return calls_.run(); }
 
   // Anybody may ask while the cluster does not require proofs.
   Task<Result<SecurityReport>> report();

@@ -8,31 +8,19 @@
 
 #include "core/env/deadline.h"
 #include "core/rpc/connection.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
-// How long to wait for further answers after the first.
-constexpr Duration kSecondOpinion = 300ms;
+struct OpenVote : ClusterVotes {
+  explicit OpenVote(Env& env) : changed(env) {}
 
-struct ClusterVotes {
-  explicit ClusterVotes(Env& env) : changed(env) {}
-
-  size_t most() const {
-    size_t most = 0;
-    for (const auto& [cluster, servers] : by_cluster) most = std::max(most, servers.size());
-    return most;
-  }
-
-  std::map<ClusterId, std::vector<Address>> by_cluster;
   size_t ended = 0;
-  bool silent = false;  // some server did not answer in time
   Event changed;
 };
 
-// The cluster id that the server names in the handshake.
-Task<Result<ClusterId>> cluster_at(Env& env, Address server) {
-  CO_TRY(stream, co_await env.network().connect(std::move(server)));
+Task<Result<ClusterId>> cluster_in_hello(Env& env, Stream stream) {
   const rpc::Options options;
   rpc::Stats stats;
   rpc::Connection connection(env, std::move(stream), options, stats);
@@ -41,8 +29,15 @@ Task<Result<ClusterId>> cluster_at(Env& env, Address server) {
   co_return peer->identity.cluster;
 }
 
-Task<> take_vote(Env& env, Address server, Duration limit, std::shared_ptr<ClusterVotes> votes) {
-  const auto cluster = co_await within(env, limit, cluster_at(env, server));
+// The cluster id that the server names in the handshake. Each step has its own limit.
+Task<Result<ClusterId>> cluster_at(Env& env, Address server, Duration limit) {
+  CO_TRY_VOID(co_await within(env, waits::kNameLookUp, env.network().resolve(server.host)));
+  CO_TRY(stream, co_await within(env, limit, env.network().connect(std::move(server))));
+  co_return co_await within(env, limit, cluster_in_hello(env, std::move(stream)));
+}
+
+Task<> take_vote(Env& env, Address server, Duration limit, std::shared_ptr<OpenVote> votes) {
+  const auto cluster = co_await cluster_at(env, server, limit);
   votes->silent = votes->silent || (!cluster && cluster.error().is(Code::kDeadline));
   if (cluster && *cluster) votes->by_cluster[*cluster].push_back(std::move(server));
   ++votes->ended;
@@ -50,14 +45,16 @@ Task<> take_vote(Env& env, Address server, Duration limit, std::shared_ptr<Clust
 }
 
 Task<> take_votes(Env& env, Nursery& children, std::vector<Address> servers, Duration limit,
-                  std::shared_ptr<ClusterVotes> votes) {
+                  std::shared_ptr<OpenVote> votes) {
   for (const auto& server : servers) children.spawn(take_vote(env, server, limit, votes));
-  Instant end = env.now() + limit;
+  const Instant begun = env.now();
+  Instant end = begun + waits::kNameLookUp + 2 * limit;
   bool first = true;
   while (votes->ended < servers.size() && 2 * votes->most() <= servers.size() && env.now() < end) {
     co_await votes->changed.wait_until(end);
     if (!votes->by_cluster.empty() && std::exchange(first, false))
-      end = std::min(end, env.now() + kSecondOpinion);
+      end = std::min(
+          end, env.now() + ClusterVotes::second_opinion(std::min(env.now() - begun, limit) / 2));
   }
   votes->silent = votes->silent || votes->ended < servers.size();
 }
@@ -65,29 +62,43 @@ Task<> take_votes(Env& env, Nursery& children, std::vector<Address> servers, Dur
 }  // namespace
 
 Task<Result<ClusterId>> cluster_of_most(Env& env, std::vector<Address> servers, Duration limit) {
-  const auto votes = std::make_shared<ClusterVotes>(env);
+  const auto votes = std::make_shared<OpenVote>(env);
   co_await nursery(env, [&](Nursery& children) {
     return take_votes(env, children, std::move(servers), limit, votes);
   });
-  const size_t most = votes->most();
-  if (most == 0 && votes->silent)
-    co_return fail(Code::kUnavailable, "no metadata server names its cluster within {} ms",
-                   to_ms(limit));
+  co_return votes->winner(limit);
+}
+
+Duration ClusterVotes::second_opinion(Duration round_trip) {
+  return waits::kGlance + 2 * round_trip;
+}
+
+size_t ClusterVotes::most() const {
+  size_t most = 0;
+  for (const auto& [cluster, servers] : by_cluster) most = std::max(most, servers.size());
+  return most;
+}
+
+Result<ClusterId> ClusterVotes::winner(Duration limit) const {
+  const size_t most = this->most();
+  if (most == 0 && silent)
+    return fail(Code::kUnavailable, "no metadata server names its cluster within {} ms",
+                to_ms(limit));
   std::vector<std::string> named;
   ClusterId chosen;
-  for (const auto& [cluster, members] : votes->by_cluster) {
+  for (const auto& [cluster, members] : by_cluster) {
     if (members.size() != most) continue;
     chosen = cluster;
     named.push_back(
         fmt::format("{} belongs to cluster {:016x}", members.front().to_string(), cluster.value));
   }
-  if (named.size() < 2) co_return chosen;
-  co_return fail(Code::kPrecondition,
-                 "these servers are of different clusters, and which one is meant cannot be told: "
-                 "{}. Give the addresses of one cluster only. If one was created by mistake, stop "
-                 "its server, mount its disk or else move its data directory away, and start it "
-                 "again",
-                 fmt::join(named, ", "));
+  if (named.size() < 2) return chosen;
+  return fail(Code::kPrecondition,
+              "these servers are of different clusters, and which one is meant cannot be told: "
+              "{}. Give the addresses of one cluster only. If one was created by mistake, stop "
+              "its server, mount its disk or else move its data directory away, and start it "
+              "again",
+              fmt::join(named, ", "));
 }
 
 }  // namespace dogfs::nodes

@@ -3,6 +3,8 @@
 // the answering servers name. So a cluster that was created by mistake, while a disk was not
 // mounted, misleads nobody.
 
+#include <cstddef>
+#include <map>
 #include <vector>
 
 #include "core/base/error.h"
@@ -17,6 +19,19 @@ class Env;
 
 namespace dogfs::nodes {
 
+struct ClusterVotes {
+  std::map<ClusterId, std::vector<Address>> by_cluster;
+  bool silent = false;  // some server did not answer in time
+
+  // How long to wait for further votes after the first.
+  static Duration second_opinion(Duration round_trip);
+  size_t most() const;
+  // As cluster_of_most().
+  Result<ClusterId> winner(Duration limit) const;
+};
+
+// For a server that has no identity yet; callers use members/first_contact.h.
+//
 // Asks all servers at once. Returns when most agree, when all have answered, or a moment after the
 // first answer. 0: no server is there, or none belongs to a cluster. kPrecondition: a tie between
 // clusters. kUnavailable: no server named a cluster within `limit`, but some may still do so.

@@ -1,16 +1,17 @@
 #include "nodes/transport/metadata_calls.h"
 
 #include <algorithm>
+#include <set>
 
-#include "core/base/check.h"
 #include "core/base/mutation.h"
+#include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/overload.h"
 #include "core/rpc/waits.h"
 #include "core/trust/trust.h"
-#include "nodes/transport/cluster_vote.h"
 #include "nodes/transport/lost_group.h"
+#include "nodes/transport/members/member_question.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -19,6 +20,10 @@ namespace {
 // may name a leader of long ago, and two of them may name each other.
 constexpr int kRedirectsMax = 3;
 constexpr int kNewWaysMax = 4;
+// Other requests keep a link moving, too. They must not keep a hopeless search alive.
+constexpr int kPostponementsMax = 6;
+// A leader with distant voters gets up to so many times the limit of an attempt.
+constexpr int kAttemptStretchMax = 4;
 
 // When all servers were tried in vain, with jitter.
 constexpr Duration kPauseMin = 20ms;
@@ -31,6 +36,11 @@ constexpr Duration kFailureCountsFor = 4s;
 // A request for a lost group ends after the first round of the servers that ends later than this.
 constexpr Duration kLostGroupLimit = waits::kGlance;
 constexpr Duration kAvoidInlineFor = 60s;
+// Less than it takes to replace all members. It doubles while the servers refuse the caller's key.
+constexpr Duration kAskMembersEvery = 2s;
+constexpr Duration kAskMembersEveryMax = 10min;
+// With a shorter round trip, requests queue because of the server and not because of the link.
+constexpr Duration kDistantLeader = 10ms;
 
 bool blames_other_group(const Error& error, GroupId asked) {
   return blames_group(error) && error.group != asked.value;
@@ -53,7 +63,10 @@ struct MetadataCalls::Search {
   size_t next_server = 0;
   size_t tried = 0;  // servers, since the last pause
   int redirects = 0;
-  int new_ways = 0;  // leaders and relays that inquiries have named since the last pause
+  int postponements = 0;
+  Duration outlasted{};  // the last limit that was too short for a server that was there
+  Instant attempted{};   // when the last attempt began
+  int new_ways = 0;      // leaders and relays that inquiries have named since the last pause
   int doubtful_attempts = 0;
   bool refused = true;  // nothing but refused connections so far
   std::optional<Address> redirect;
@@ -64,17 +77,73 @@ struct MetadataCalls::Search {
   Instant missing_group_heard = {};
 
   Instant end() const { return refused ? refused_deadline : deadline; }
+  void postpone(Duration transit) {
+    if (transit < kDistantLeader || ++postponements > kPostponementsMax) return;
+    begun += transit;
+    deadline += transit;
+    refused_deadline += transit;
+  }
 };
 
 MetadataCalls::MetadataCalls(Env& env, rpc::Client& rpc, MetadataCallOptions options)
     : env_(env),
       rpc_(rpc),
       options_(std::move(options)),
-      first_server_(env.random().below(std::max<size_t>(options_.servers.size(), 1))),
+      members_(options_.members ? options_.members
+                                : std::make_shared<KnownMembers>(options_.servers)),
+      contact_(env, rpc, *members_),
+      first_server_(env.random().below(members_->preferred().size())),
       ways_(
-          env, rpc, [this] { return options_.relays ? options_.relays() : options_.servers; },
+          env, rpc, [this] { return options_.relays ? options_.relays() : members_->preferred(); },
           first_server_) {
-  CHECK(!options_.servers.empty());
+  members_->use_saved(rpc.identity().cluster);
+}
+
+Task<> MetadataCalls::run() {
+  return nursery(env_, [this](Nursery& children) {
+    children.spawn(follow_members());
+    return rpc_.run();
+  });
+}
+
+Task<> MetadataCalls::follow_members() {
+  std::optional<Address> teller;
+  for (Duration pause = kAskMembersEvery;;) {
+    co_await env_.sleep(pause);
+    if (!members_->in_use() || !co_await choose_cluster(options_.attempt_limit)) continue;
+    contact_.collect();
+    const auto told = co_await ask_for_members(leader() && !teller ? leader() : teller);
+    teller = told ? std::optional(*told) : std::nullopt;
+    const bool denied = !told && told.error().is(Code::kDenied);
+    pause = denied ? std::min(2 * pause, kAskMembersEveryMax) : kAskMembersEvery;
+  }
+}
+
+// Asks each server at most once, until the leader has answered. Returns the leader.
+Task<Result<Address>> MetadataCalls::ask_for_members(std::optional<Address> first) {
+  std::vector<Address> line = members_->all();
+  std::ranges::reverse(line);
+  if (first) line.push_back(*std::move(first));
+  std::set<Address> asked;
+  bool denied = true;
+  while (!line.empty() && asked.size() <= members_->size() + kRedirectsMax) {
+    const Address server = std::move(line.back());
+    line.pop_back();
+    if (!asked.insert(server).second) continue;
+    const auto answer = co_await rpc_.call(server, rpc::Method::kFindLeader,
+                                           member_question(*members_), waits::kOpinion);
+    denied = denied && !answer && (answer.error().is(Code::kDenied) || rpc_.distrusts(server));
+    if (!answer) continue;
+    auto named = take_member_answer(rpc_, server, answer->message, *members_);
+    if (named == server) co_return server;
+    if (named) line.push_back(*std::move(named));
+  }
+  co_return fail(denied ? Code::kDenied : Code::kUnavailable, "no leader has listed the members");
+}
+
+Duration MetadataCalls::transit_time(GroupId group) const {
+  const auto known = transit_.find(group);
+  return known == transit_.end() ? Duration::zero() : known->second.total();
 }
 
 Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer message, Duration limit,
@@ -108,7 +177,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
       continue;
     }
     note_failure(search);
-    if (search.redirect || search.tried < options_.servers.size()) continue;
+    if (search.redirect || search.tried < members_->size()) continue;
     const Duration waited = env_.now() - search.begun;
     if (waited >= kLostGroupLimit && silent_for(group) >= limit) co_return give_up(search, waited);
     co_await pause(search);
@@ -153,11 +222,29 @@ void MetadataCalls::forget_leader(GroupId group, const Address& server) {
 }
 
 Task<Result<void>> MetadataCalls::choose_cluster(Duration limit) {
-  if (rpc_.identity().cluster || options_.servers.size() < 2) co_return Result<void>();
-  CO_TRY(cluster,
-         co_await cluster_of_most(env_, options_.servers, std::min(limit, options_.attempt_limit)));
-  rpc_.keep_to(cluster);
+  if (!contact_.is_needed()) co_return Result<void>();
+  CO_TRY(first,
+         co_await contact_.make(std::min(limit, options_.attempt_limit), transit_[kRootGroup]));
+  if (first) leaders_.try_emplace(kRootGroup, *std::move(first));
   co_return Result<void>();
+}
+
+Task<Result<void>> MetadataCalls::make_contact(Search& search) {
+  const Instant begun = env_.now();
+  const auto chosen = co_await choose_cluster(search.end() - begun);
+  if (chosen && rpc_.identity().cluster) {
+    search.postpone(env_.now() - begun);
+    if (!search.redirect) search.redirect = leader();
+    co_return chosen;
+  }
+  if (!chosen) {
+    search.refused = false;
+    search.tried = members_->size();
+  }
+  if (!chosen || env_.now() < search.end()) co_return chosen;
+  // Failing look-ups have used the time up, and an attempt would begin another look-up.
+  co_return fail(Code::kUnavailable, "{}",
+                 rpc_.refusal(members_->preferred().front()).value_or("no server names a cluster"));
 }
 
 std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration limit) const {
@@ -178,81 +265,52 @@ std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration lim
     return fail(code, cause, "no {} answered within {} ms: {}", leader, to_ms(limit),
                 search.last.message);
   std::string reasons;
-  for (const Address& server : options_.servers)
+  for (const Address& server : members_->all())
     if (const auto reason = rpc_.refusal(server))
       reasons += fmt::format("{}{}", reasons.empty() ? "" : "; ", *reason);
   // A server that belongs to the cluster waits: the others may be blank, and about to join again.
   // So does a client while any server is down: that one may prove who it is.
   const trust::Trust* const trust = env_.trust();
   const auto distrusted = [this](const Address& server) { return rpc_.distrusts(server); };
-  if (trust != nullptr && !trust->is_server() && std::ranges::all_of(options_.servers, distrusted))
+  if (trust != nullptr && !trust->is_server() &&
+      std::ranges::all_of(members_->preferred(), distrusted))
     return fail(Code::kDenied, "no metadata server proves who it is: {}", reasons);
   return fail(Code::kUnavailable, "no metadata server can be reached: {}", reasons);
 }
 
 Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method method,
                                                     Buffer message) {
-  if (auto chosen = co_await choose_cluster(search.end() - env_.now()); !chosen) {
-    search.refused = false;
-    co_return fail(std::move(chosen).error());
-  }
+  if (contact_.is_needed()) CO_TRY_VOID(co_await make_contact(search));
   const Address to = next_server(search);
-  const Duration limit = std::min(options_.attempt_limit, search.deadline - env_.now());
-  auto [reply, next, relayed] = co_await ways_.call({.to = to,
-                                                     .method = method,
-                                                     .message = std::move(message),
-                                                     .limit = limit,
-                                                     .group = search.group});
+  const Duration limit = limit_of_attempt(search);
+  search.attempted = env_.now();
+  auto outcome = co_await ways_.call({.to = to,
+                                      .method = method,
+                                      .message = std::move(message),
+                                      .limit = limit,
+                                      .group = search.group,
+                                      .transit = &transit_[search.group]});
+  search.postpone(outcome.transit);
+  search.attempted += outcome.transit;
+  const Result<rpc::Reply>& reply = outcome.reply;
+  contact_.collect();
   proto::MetadataReply body;
   Result<void> parsed = reply ? rpc::parse(reply->message, body) : fail(reply.error());
   if (!parsed) {
-    // Planted bug M34: whoever was the leader once is asked again and again.
-    if (MUTANT("M34") && leader(search.group) == to) {
-      search.redirect = to;
-      co_await pause(search);
-      co_return fail(std::move(parsed).error());
-    }
-    if (parsed.error().is(Code::kUnknown)) ++search.doubtful_attempts;
-    search.refused = search.refused && rpc_.refusal(to) && !next && !relayed;
-    if (next) {
-      // A shared inquiry answers at once, and its findings may be outdated and lead in a circle.
-      if (++search.new_ways > kNewWaysMax) co_await pause(search);
-      search.redirect = leaders_.insert_or_assign(search.group, *next).first->second;
-      if (*next != to) search.silent = to;
-      co_return fail(std::move(parsed).error());
-    }
-    // The server is there, and still leads if it did before.
-    if (rpc::is_overload(parsed.error())) {
-      silences_.erase(search.group);
-      co_return fail(std::move(parsed).error());
-    }
-    // This is the leader, and it lacks another group. The other requests for its group must not
-    // search anew, among servers that may be dead.
-    if (blames_other_group(parsed.error(), search.group)) {
-      search.redirect = leaders_.insert_or_assign(search.group, to).first->second;
-      co_await pause(search);
-      co_return fail(std::move(parsed).error());
-    }
-    forget_leader(search.group, to);
-    search.silent = to;
-    first_server_ = search.next_server % options_.servers.size();  // not this one again
-    if (parsed.error().is(Code::kUnsupported)) {
-      if (!relayed && co_await is_stranger(to, limit))
-        co_return fail(knows_only_strangers() ? Code::kUnsupported : Code::kUnavailable,
-                       "{} is not a metadata server", to.to_string());
-      co_return fail(parsed.error().in(to.to_string()));
-    }
-    co_return fail(std::move(parsed).error());
+    outcome.reply = fail(std::move(parsed).error());
+    if (outcome.reply.error().is(Code::kUnknown) && env_.now() >= search.attempted + limit &&
+        rpc_.estimate(to).heard > search.attempted + limit / 2)
+      search.outlasted = limit;
+    co_return fail(co_await after_failure(search, to, std::move(outcome)));
   }
   search.refused = false;
   if (body.has_redirect()) {
     forget_leader(search.group, to);
-    redirected(search, body.redirect().address());
+    redirected(search, to, body.redirect().address());
     co_return fail(Code::kNotLeader, "{} is not the leader{}", to.to_string(),
                    body.redirect().address().empty() ? " and knows of none" : "");
   }
-  leaders_.insert_or_assign(search.group, to);
-  silences_.erase(search.group);
+  note_answer(search, to);
   if (body.avoid_inline()) inline_avoided_until_ = env_.now() + kAvoidInlineFor;
   for (const uint32_t group : body.groups()) routes_.learn(GroupId(group));
   routes_.answered(search.group, metadata::index_at(LogIndex(body.index())));
@@ -261,40 +319,106 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
                            .doubtful_attempts = search.doubtful_attempts};
 }
 
+// Decides where the search goes on.
+Task<Error> MetadataCalls::after_failure(Search& search, Address to, Ways::Outcome outcome) {
+  const auto& [reply, next, relayed, transit] = outcome;
+  const Error& error = reply.error();
+  // Planted bug M34: whoever was the leader once is asked again and again.
+  if (MUTANT("M34") && leader(search.group) == to) {
+    search.redirect = to;
+    co_await pause(search);
+    co_return error;
+  }
+  if (error.is(Code::kUnknown)) ++search.doubtful_attempts;
+  search.refused = search.refused && rpc_.refusal(to) && !next && !relayed;
+  if (next) {
+    // A shared inquiry answers at once, and its findings may be outdated and lead in a circle.
+    if (++search.new_ways > kNewWaysMax) co_await pause(search);
+    search.redirect = leaders_.insert_or_assign(search.group, *next).first->second;
+    if (*next != to) search.silent = to;
+    co_return error;
+  }
+  // The server is there, and still leads if it did before.
+  if (rpc::is_overload(error)) {
+    silences_.erase(search.group);
+    co_return error;
+  }
+  // This is the leader, and it lacks another group. The other requests for its group must not
+  // search anew, among servers that may be dead.
+  if (blames_other_group(error, search.group)) {
+    search.redirect = leaders_.insert_or_assign(search.group, to).first->second;
+    co_await pause(search);
+    co_return error;
+  }
+  forget_leader(search.group, to);
+  search.silent = to;
+  first_server_ = search.next_server % members_->preferred().size();  // not this one again
+  if (error.is(Code::kUnsupported)) {
+    if (!relayed && co_await is_stranger(to, limit_of_attempt(search)))
+      co_return fail(knows_only_strangers() ? Code::kUnsupported : Code::kUnavailable,
+                     "{} is not a metadata server", to.to_string())
+          .error();
+    co_return error.in(to.to_string());
+  }
+  co_return error;
+}
+
+Duration MetadataCalls::limit_of_attempt(const Search& search) const {
+  const Duration limit =
+      std::clamp(2 * std::max(search.outlasted, slow_answer_), options_.attempt_limit,
+                 kAttemptStretchMax * options_.attempt_limit);
+  return std::min(limit, search.deadline - env_.now());
+}
+
+void MetadataCalls::note_answer(const Search& search, const Address& server) {
+  leaders_.insert_or_assign(search.group, server);
+  silences_.erase(search.group);
+  members_->note_use();
+  slow_answer_ = std::max(slow_answer_ * 7 / 8, env_.now() - search.attempted);
+  const Duration round_trip = rpc_.estimate(server).round_trip;
+  if (round_trip >= kDistantLeader) transit_[search.group].add(env_.now() - round_trip, env_.now());
+}
+
 // A metadata server that only lacks the request, or refuses what it asks for, tells its status.
 Task<bool> MetadataCalls::is_stranger(Address server, Duration limit) {
-  if (std::ranges::count(options_.servers, server) == 0) co_return false;
+  if (std::ranges::count(members_->all(), server) == 0) co_return false;
   const auto status = co_await rpc_.call(server, rpc::Method::kMetadataStatus, Buffer(), limit);
   if (status || !status.error().is(Code::kUnsupported)) co_return false;
-  if (is_known_stranger(server)) co_return true;
+  if (std::ranges::count(strangers_, server) > 0) co_return true;
   strangers_.push_back(server);
   if (options_.stranger) options_.stranger(server);
   co_return true;
 }
 
 bool MetadataCalls::is_known_stranger(const Address& server) const {
-  return std::ranges::count(strangers_, server) > 0;
+  return std::ranges::count(strangers_, server) > 0 &&
+         std::ranges::count(members_->learned(), server) == 0;
 }
 
 bool MetadataCalls::knows_only_strangers() const {
-  return std::ranges::all_of(options_.servers,
+  return std::ranges::all_of(members_->all(),
                              [this](const Address& server) { return is_known_stranger(server); });
 }
 
 Address MetadataCalls::next_server(Search& search) const {
   if (search.redirect) return *std::exchange(search.redirect, std::nullopt);
   search.redirects = 0;
-  ++search.tried;
-  const auto next = [&] { return options_.servers[search.next_server % options_.servers.size()]; };
-  for (; is_known_stranger(next()) && !knows_only_strangers(); ++search.next_server) ++search.tried;
-  return options_.servers[search.next_server++ % options_.servers.size()];
+  const std::vector<Address>& preferred = members_->preferred();
+  for (;;) {
+    const size_t turn = search.tried++ % members_->size();
+    const Address& next = turn < preferred.size()
+                              ? preferred[search.next_server++ % preferred.size()]
+                              : members_->others()[turn - preferred.size()];
+    if (!is_known_stranger(next) || knows_only_strangers()) return next;
+  }
 }
 
-void MetadataCalls::redirected(Search& search, std::string_view address) {
+void MetadataCalls::redirected(Search& search, const Address& from, std::string_view address) {
   auto to = Address::parse(address);
   // Whoever did not answer just now is not asked again on hearsay alone.
   if (!to || *to == search.silent || ++search.redirects > kRedirectsMax) return;
   search.redirect = std::move(*to);
+  search.postpone(rpc_.estimate(from).round_trip);
 }
 
 Task<> MetadataCalls::pause(Search& search) {

@@ -6,7 +6,7 @@
 //
 // A server that turns out to be of another kind, such as a chunk server, is left out from then on.
 // A leader that cannot be reached is asked through another server (relay/README.md).
-// When the cluster is not known, it is that of most of the servers (cluster_vote.h). Requests for a
+// members/README.md tells how it finds the cluster, and learns of other servers. Requests for a
 // group that has been silent for a whole limit fail early (README.md).
 //
 // Every request to the leader is answered with proto::MetadataReply: a redirect, after which the
@@ -17,6 +17,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,6 +31,8 @@
 #include "core/env/network.h"
 #include "core/rpc/method.h"
 #include "core/rpc/waits.h"
+#include "nodes/transport/members/first_contact.h"
+#include "nodes/transport/members/known_members.h"
 #include "nodes/transport/overload/retry_budget.h"
 #include "nodes/transport/relay/ways.h"
 #include "nodes/transport/routes.h"
@@ -42,15 +45,17 @@ namespace dogfs::nodes {
 
 struct MetadataCallOptions {
   std::vector<Address> servers;             // any of the metadata servers; at least one
-  Duration attempt_limit = waits::kAnswer;  // one request to one server
+  Duration attempt_limit = waits::kAnswer;  // of silence, for one request to one server
   // A request ends after so long if all servers have refused the connection, each time.
   Duration refused_limit = Duration::max();
   // Queries are answered by any server, leader or not: what it says may be old.
   bool stale = false;
   // Told once of each of the servers that is no metadata server.
   std::function<void(const Address&)> stranger{};
-  // The servers that are asked for help when a server is silent. Empty: `servers`.
+  // The servers that are asked for help when a server is silent. Empty: the members.
   std::function<std::vector<Address>()> relays{};
+  // To share with other callers, or with saved servers. Null: made of `servers`.
+  std::shared_ptr<KnownMembers> members{};
 };
 
 struct MetadataAnswer {
@@ -63,10 +68,14 @@ struct MetadataAnswer {
 
 class MetadataCalls {
  public:
-  // `rpc` outlives this and is run by its owner.
+  // `rpc` outlives this and is run by its owner, or by run().
   MetadataCalls(Env& env, rpc::Client& rpc, MetadataCallOptions options);
 
-  // What the leader answers, within `limit`. Errors: the leader's own, passed through; kUnsupported
+  // Runs the rpc client, and follows the members while no request is made, too. For ever.
+  Task<> run();
+
+  // What the leader answers. Time in transit does not count against `limit` (README.md).
+  // Errors: the leader's own, passed through; kUnsupported
   // when none of the servers is a metadata server; kUnavailable when no attempt was executed,
   // naming what the servers said; kUnknown when one may have been. The message is not sent again
   // once `outdated` says so.
@@ -76,6 +85,8 @@ class MetadataCalls {
   // Before a server is asked without this: settles which cluster is meant, if that is not known and
   // any of the servers says so. Errors of cluster_of_most.
   Task<Result<void>> choose_cluster(Duration limit);
+
+  void set_attempt_limit(Duration limit) { options_.attempt_limit = limit; }
 
   // The server that answered as leader last, or was found to succeed it; none at first.
   std::optional<Address> leader(GroupId group = kRootGroup) const;
@@ -87,6 +98,10 @@ class MetadataCalls {
   Ways& ways() { return ways_; }
   Routes& routes() { return routes_; }
   Env& env() const { return env_; }
+  const std::shared_ptr<KnownMembers>& members() const { return members_; }
+  // For how long requests to the group were in transit, so far.
+  Duration transit_time(GroupId group) const;
+  // The servers that were given.
   const std::vector<Address>& servers() const { return options_.servers; }
 
  private:
@@ -97,6 +112,12 @@ class MetadataCalls {
     Instant last_failure;
   };
 
+  Task<> follow_members();
+  Task<Result<Address>> ask_for_members(std::optional<Address> first);
+  Task<Result<void>> make_contact(Search& search);
+  Task<Error> after_failure(Search& search, Address to, Ways::Outcome outcome);
+  Duration limit_of_attempt(const Search& search) const;
+  void note_answer(const Search& search, const Address& server);
   void note_failure(Search& search);
   Duration silent_for(GroupId group) const;
   Task<Result<MetadataAnswer>> attempt(Search& search, rpc::Method method, Buffer message);
@@ -105,17 +126,21 @@ class MetadataCalls {
   bool knows_only_strangers() const;
   Address next_server(Search& search) const;
   void forget_leader(GroupId group, const Address& server);
-  void redirected(Search& search, std::string_view address);
+  void redirected(Search& search, const Address& from, std::string_view address);
   Task<> pause(Search& search);
   std::unexpected<Error> give_up(const Search& search, Duration limit) const;
 
   Env& env_;
   rpc::Client& rpc_;
-  const MetadataCallOptions options_;
+  MetadataCallOptions options_;
+  const std::shared_ptr<KnownMembers> members_;
+  FirstContact contact_;
+  std::map<GroupId, TransitTime> transit_;
   std::map<GroupId, Address> leaders_;
   std::map<GroupId, Silence> silences_;
   std::map<GroupId, RetryBudget> budgets_;
   Routes routes_;
+  Duration slow_answer_{};  // the longest that a leader took lately
   Instant inline_avoided_until_ = Instant::min();
   std::vector<Address> strangers_;  // of the servers, those of another kind
   size_t first_server_ = 0;  // where the next search begins: anywhere, but behind a silent server

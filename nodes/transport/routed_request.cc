@@ -14,11 +14,20 @@ constexpr Duration kStepLimitMin = 200ms;
 }  // namespace
 
 RoutedRequest::RoutedRequest(MetadataCalls& calls, Duration limit)
-    : calls_(calls), deadline_(calls.env().now() + limit), limit_(limit) {}
+    : calls_(calls),
+      deadline_(calls.env().now() + limit - calls.transit_time(kRootGroup)),
+      limit_(limit) {}
+
+Instant RoutedRequest::deadline() const { return deadline_ + calls_.transit_time(group_); }
+
+void RoutedRequest::turn_to(GroupId group) {
+  deadline_ = deadline() - calls_.transit_time(group);
+  group_ = group;
+}
 
 void RoutedRequest::begin(RouteKey key) {
   key_ = std::move(key);
-  group_ = calls_.routes().group_of(*key_);
+  turn_to(calls_.routes().group_of(*key_));
 }
 
 Task<Result<void>> RoutedRequest::greet() {
@@ -33,11 +42,13 @@ Task<Result<void>> RoutedRequest::greet() {
 
 Task<bool> RoutedRequest::wait(Event& event) {
   begun_ = true;
-  return event.wait_until(deadline_);
+  while (!co_await event.wait_until(deadline()))
+    if (calls_.env().now() >= deadline()) co_return false;
+  co_return true;
 }
 
 Duration RoutedRequest::left() const {
-  return begun_ ? std::max(deadline_ - calls_.env().now(), kStepLimitMin) : limit_;
+  return begun_ ? std::max(deadline() - calls_.env().now(), kStepLimitMin) : limit_;
 }
 
 Task<Result<MetadataAnswer>> RoutedRequest::ask(rpc::Method method, std::string message) {
@@ -52,7 +63,7 @@ bool RoutedRequest::follows(const metadata::Elsewhere* referral, const Error* er
     return error != nullptr && error->is(Code::kUnsupported) && calls_.routes().partitioned();
   if (referral == nullptr || referrals_ > metadata::Route::kReferralsMax) return false;
   ++referrals_;
-  group_ = calls_.routes().referred(*key_, *referral);
+  turn_to(calls_.routes().referred(*key_, *referral));
   return true;
 }
 

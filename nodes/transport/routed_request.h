@@ -16,7 +16,7 @@ namespace dogfs::nodes {
 
 class RoutedRequest {
  public:
-  // `limit` is for all steps together.
+  // `limit` is for all steps together, without the time that requests are in transit.
   RoutedRequest(MetadataCalls& calls, Duration limit);
 
   // The route for the next step; none in a cluster with one group.
@@ -41,10 +41,12 @@ class RoutedRequest {
 
  private:
   void begin(RouteKey key);
+  void turn_to(GroupId group);
+  Instant deadline() const;
   bool follows(const metadata::Elsewhere* referral, const Error* error);
 
   MetadataCalls& calls_;
-  const Instant deadline_;
+  Instant deadline_;  // less the transit time of `group_`
   const Duration limit_;
   std::optional<RouteKey> key_;  // absent: it was sent without a route so far
   GroupId group_;

@@ -138,11 +138,18 @@ Task<Result<void>> Session::open(Duration limit) {
 }
 
 Task<Result<std::shared_ptr<Session::Registered>>> Session::registered(RoutedRequest& way) {
-  while (shared_->opening)
+  for (const Instant begun = env_.now(); shared_->opening;) {
     if (!co_await way.wait(shared_->changed))
       co_return fail(Code::kUnavailable, "no session: no {} answered within {} ms",
                      calls_.leader_in_words(kRootGroup), to_ms(limit_));
-  if (!shared_->registered) CO_TRY_VOID(co_await open(way.left()));
+    // Otherwise the waiting requests would sit through a failing look-up one after the other.
+    if (shared_->failure && env_.now() >= begun + limit_) co_return fail(*shared_->failure);
+  }
+  if (!shared_->registered) {
+    const auto opened = co_await open(way.left());
+    shared_->failure = opened ? std::nullopt : std::optional(opened.error());
+    CO_TRY_VOID(opened);
+  }
   co_return shared_->registered;
 }
 

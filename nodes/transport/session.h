@@ -108,7 +108,8 @@ class Session {
     explicit Shared(Env& env) : changed(env) {}
     std::shared_ptr<Registered> registered;  // null: none, or it expired
     bool opening = false;
-    Event changed;  // `opening` has ended
+    std::optional<Error> failure;  // of the last opening
+    Event changed;                 // `opening` has ended
   };
 
   Task<Result<std::shared_ptr<Registered>>> registered(RoutedRequest& way);

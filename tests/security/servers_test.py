@@ -189,5 +189,33 @@ class Founding(MachineCase):
         self.assertEqual(list(host.place.glob("dogfs-*")), [])
 
 
+class NewAddresses(MachineCase):
+    def test_a_login_and_a_chunk_server_outlive_the_only_server_that_they_were_given(self):
+        host, old, new = self.machine(), free_address(), free_address()
+        host.environment["DOGFS_CLUSTER"] = old
+
+        def token(role):
+            return host.dogfs("admin", "token", "create", "--role", role).decode().strip()
+
+        first = host.serve("meta", "--id", 1, "--listen", old, "--join", old, "--data", "meta-1")
+        first.wait_for("admin init")
+        host.dogfs("admin", "init", old, "--secure", "--policy", "rep-1")
+        chunk = host.serve(*chunk_server("chunk"), "--join", old, token=token("chunk"))
+        host.serve("meta", "--id", 2, "--listen", new, "--data", "meta-2", token=token("meta"))
+        eventually(lambda: not host.run("put", "-", "/kept", given=b"k" * 2_000_000).returncode,
+                   "the file is stored")
+        (login,) = host.place.glob(".config/**/*.profile")
+        eventually(lambda: host.dogfs("ls", "/") and new in login.read_text(), "the login learns")
+        eventually((host.place / "chunk/metadata-servers").exists, "the chunk server learns")
+        eventually(lambda: not host.run("admin", "replace", "meta-1", new).returncode, "replaced")
+        first.kill()
+        chunk.kill()
+        host.serve(*chunk_server("chunk"), "--join", old)
+        eventually(lambda: host.run("cat", "/kept").stdout == b"k" * 2_000_000, "the file is read")
+        (group,) = host.rows("admin", "group")
+        self.assertEqual([member["id"] for member in group["members"]], [2])
+        host.dogfs("ls", "/", "--cluster", new)
+
+
 if __name__ == "__main__":
     unittest.main()

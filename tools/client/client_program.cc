@@ -5,6 +5,7 @@
 #include "net/runtime.h"
 #include "nodes/client/client.h"
 #include "tools/client/profile.h"
+#include "tools/client/profile_members.h"
 
 namespace dogfs {
 namespace {
@@ -28,7 +29,9 @@ Result<void> run_with_client(const nodes::ClientOptions& options, const ClientBo
                              int* signal, std::map<Address, Address> moved) {
   TRY(profile, find_profile(options.cluster, options.metadata));
   TRY(trust, trust_of(profile));
-  return run_with_trust(std::move(trust), options, body, signal, std::move(moved));
+  nodes::ClientOptions with_saved = options;
+  if (!options.saved.cluster) with_saved.saved = members_of_profile(profile, options.metadata);
+  return run_with_trust(std::move(trust), with_saved, body, signal, std::move(moved));
 }
 
 Result<void> run_with_trust(std::shared_ptr<trust::Trust> trust,

@@ -12,6 +12,7 @@
 #include "net/loop.h"
 #include "net/process.h"
 #include "tools/client/forks.h"
+#include "tools/client/profile_members.h"
 
 namespace dogfs {
 namespace {
@@ -81,6 +82,9 @@ class ThreadWorker final : public BlockingClient::Worker {
 
 Result<std::shared_ptr<BlockingClient::Worker>> start_worker(ClientSetup setup) {
   TRY(trust, trust_of(setup.profile));
+  // A local cluster is known by its id, and its directory lists its servers.
+  if (!setup.options.cluster)
+    setup.options.saved = members_of_profile(setup.profile, setup.options.metadata);
   std::shared_ptr<ThreadWorker> worker(new ThreadWorker(std::move(setup.options)),
                                        [](const ThreadWorker* ended) {
                                          if (!ended->is_inherited()) delete ended;

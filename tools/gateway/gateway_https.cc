@@ -68,7 +68,10 @@ GatewayHttps::GatewayHttps(Env& env, HttpsPlan plan, const nodes::ClientOptions&
     : env_(env),
       plan_(std::move(plan)),
       server_(env, plan_.certificate, plan_.key),
-      cluster_(env, {.servers = cluster.metadata}, cluster.cluster) {}
+      cluster_(env,
+               {.servers = cluster.metadata,
+                .members = std::make_shared<nodes::KnownMembers>(cluster.metadata, cluster.saved)},
+               cluster.cluster) {}
 
 Task<Result<void>> GatewayHttps::start(Nursery& children) {
   if (plan_.names.empty())

@@ -1,8 +1,8 @@
 #include "nodes/client/lease/file_pin.h"
 
 #include "core/base/mutation.h"
-#include "core/env/deadline.h"
 #include "core/env/env.h"
+#include "core/env/nursery.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
@@ -16,11 +16,10 @@ Task<> until_closed(std::shared_ptr<Event> closed) { co_await closed->wait(); }
 }  // namespace
 
 Task<Result<void>> FilePin::take(Duration limit) {
-  auto pinned =
-      co_await within(parts_.env, limit, session_.execute_for<metadata::UploadStarted>(request_));
+  Session limited = session_.with_limit(limit);
+  auto pinned = co_await limited.execute_for<metadata::UploadStarted>(request_);
   // A pin of unknown outcome expires.
-  if (!pinned && (pinned.error().is(Code::kDeadline) || pinned.error().is(Code::kUnknown)))
-    pinned.error().code = Code::kUnavailable;
+  if (!pinned && pinned.error().is(Code::kUnknown)) pinned.error().code = Code::kUnavailable;
   if (!pinned) co_return fail(pinned.error().in("cannot pin the file"));
   lease_.emplace(parts_, pinned->value.file, pinned->value.epoch);
   // Mutant M476: a pin is never renewed.

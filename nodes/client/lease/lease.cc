@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/env/deadline.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
@@ -52,7 +51,8 @@ void Lease::hand_over() {
 Task<> Lease::abandon() {
   if (ended_) co_return;
   renewals_.reset();
-  co_await within(env_, kAbandonLimit, session_.execute(metadata::AbandonUpload{id_, epoch_}));
+  Session brief = session_.with_limit(kAbandonLimit);
+  co_await brief.execute(metadata::AbandonUpload{id_, epoch_});
   ended_ = true;
 }
 

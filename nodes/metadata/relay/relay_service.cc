@@ -8,6 +8,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/relay.h"
 #include "nodes/metadata/raft/hosted_groups.h"
+#include "nodes/transport/members/member_question.h"
 
 namespace dogfs::nodes {
 
@@ -22,8 +23,21 @@ RelayService::RelayService(Env& env, RaftServer& raft, const GroupDirectory& dir
 
 void RelayService::register_with(rpc::Server& server) {
   server.handle(rpc::Method::kRelay, [this](rpc::Call call) { return relay(std::move(call)); });
+  server.wait_for_transfers(rpc::Method::kRelay, client_.own_link());
   server.handle(rpc::Method::kFindLeader,
                 [this](rpc::Call call) { return find_leader(std::move(call)); });
+  // A command may exit after its first answer, so the members must not come behind that answer.
+  server.add_shortcut(rpc::Method::kFindLeader,
+                      [this](const rpc::Call& call) -> std::optional<rpc::Reply> {
+                        proto::FindLeaderRequest request;
+                        if (!rpc::parse(call.message, request) || !request.silent().empty())
+                          return std::nullopt;
+                        return rpc::Reply{rpc::serialize(own_knowledge(request)), {}};
+                      });
+  server.set_leads([this] {
+    const RaftHost* const root = member_of(kRootGroup);
+    return root != nullptr && root->leading();
+  });
   server.accept_relayed([this](NodeId node) { return !raft_.peers().address(node).host.empty(); });
 }
 
@@ -63,14 +77,27 @@ std::optional<Address> RelayService::leader_of(std::optional<GroupId> group) con
   return leader.host.empty() ? std::nullopt : std::optional(leader);
 }
 
+proto::FindLeaderReply RelayService::own_knowledge(const proto::FindLeaderRequest& request) const {
+  const auto group = request.of_group() ? std::optional(GroupId(request.group())) : std::nullopt;
+  const RaftHost* const host = member_of(group);
+  proto::FindLeaderReply reply;
+  const auto leader = leader_of(group);
+  if (leader) reply.set_leader(leader->to_string());
+  reply.set_leads(host != nullptr && host->leading());
+  // A server without a leader may have been removed long ago.
+  if (request.members_digest() == 0 || group != kRootGroup || !leader) return reply;
+  const std::vector<Address> members = directory_.servers();
+  if (digest_of_members(members) != request.members_digest())
+    for (const Address& member : members) reply.add_members(member.to_string());
+  return reply;
+}
+
 Task<Result<rpc::Reply>> RelayService::find_leader(rpc::Call call) {
   proto::FindLeaderRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   const auto group = request.of_group() ? std::optional(GroupId(request.group())) : std::nullopt;
   RaftHost* const host = member_of(group);
-  proto::FindLeaderReply reply;
-  if (const auto leader = leader_of(group)) reply.set_leader(leader->to_string());
-  reply.set_leads(host != nullptr && host->leading());
+  proto::FindLeaderReply reply = own_knowledge(request);
   const auto silent = Address::parse(request.silent());
   if (silent && is_metadata_server(*silent))
     co_await nursery(env_, [&](Nursery& children) {

@@ -3,6 +3,8 @@
 // now, or that it reaches that server, and then passes their requests on
 // (nodes/transport/relay/README.md). Owned by the metadata node, which runs run(); one thread.
 //
+// It also tells callers who the members are (nodes/transport/members/README.md).
+//
 // It calls only metadata servers of its cluster, over connections of its own, so that relayed
 // requests never delay Raft's messages.
 
@@ -20,7 +22,8 @@
 
 namespace dogfs::proto {
 class FindLeaderReply;
-}
+class FindLeaderRequest;
+}  // namespace dogfs::proto
 
 namespace dogfs::nodes {
 
@@ -38,6 +41,8 @@ class RelayService {
  private:
   Task<Result<rpc::Reply>> relay(rpc::Call call);
   Task<Result<rpc::Reply>> find_leader(rpc::Call call);
+  // What this server knows without asking another.
+  proto::FindLeaderReply own_knowledge(const proto::FindLeaderRequest& request) const;
   Task<> inquire(Inquiry::Subject subject, bool may_pass_on, proto::FindLeaderReply& reply);
   Task<> wake_at_new_leaders(RaftHost& host);
   bool is_metadata_server(const Address& address) const;

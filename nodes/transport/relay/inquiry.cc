@@ -13,7 +13,9 @@ constexpr Duration kAskNextAfter = 50ms;
 // The ping gets as much time again as the way around took. Otherwise a server that is slow for
 // everybody would seem cut off.
 constexpr Duration kPingGraceMin = 25ms;
-constexpr Duration kPingGraceMax = 250ms;
+constexpr Duration kPingGraceMax = waits::kGlance;
+// The ping, the question, the helper's own ping, and the grace.
+constexpr int kInquiryRoundTrips = 4;
 
 }  // namespace
 
@@ -30,6 +32,7 @@ Inquiry::Inquiry(Env& env, rpc::Client& rpc, Event& changed, Subject subject,
       servers_(std::move(servers)),
       passed_on_(passed_on),
       begun_(env.now()),
+      end_(begun_ + kLifetime),
       last_asked_(begun_) {
   ask(subject_.silent);
 }
@@ -42,6 +45,9 @@ void Inquiry::ask(const Address& server) {
   request.set_wait(subject_.waits);
   request.set_passed_on(passed_on_);
   last_asked_ = env_.now();
+  if (server != subject_.silent)
+    end_ =
+        std::max(end_, begun_ + kLifetime + kInquiryRoundTrips * rpc_.estimate(server).round_trip);
   auto call = rpc_.start(server, rpc::Method::kFindLeader, rpc::serialize(request), kLifetime,
                          [this] { changed_.notify(); });
   if (call) calls_.emplace(server, *std::move(call));
@@ -58,8 +64,9 @@ void Inquiry::take(const Address& server, const Result<rpc::Reply>& outcome) {
     findings_.takes_relayed = understood;
     findings_.deposed = understood && subject_.group && !reply.leads();
   } else if (reply.reaches() && !offer_) {
-    const Duration grace = std::clamp(env_.now() - begun_, kPingGraceMin, kPingGraceMax);
-    offer_ = {.relay = server, .counts_from = env_.now() + grace};
+    const Duration grace = std::clamp(env_.now() - begun_, kPingGraceMin,
+                                      kPingGraceMax + rpc_.estimate(server).round_trip);
+    offer_ = {.relay = server, .counts_from = env_.now() + grace, .grace = grace};
   } else if (understood && !subject_.waits) {
     asked_ = servers_.size();  // the silent server is probably down
   }
@@ -69,28 +76,36 @@ bool Inquiry::has_more_to_ask() const {
   return asked_ < servers_.size() && !offer_ && (!findings_.answers || findings_.deposed);
 }
 
+// The ping gets a round trip, unless the next server is nearer than the silent server.
+Instant Inquiry::next_question() const {
+  const Duration round_trip = std::min(rpc_.estimate(subject_.silent).round_trip,
+                                       rpc_.estimate(servers_[asked_]).round_trip);
+  return std::max(last_asked_, begun_ + std::min(round_trip, kLifetime / 2)) + kAskNextAfter;
+}
+
 const Inquiry::Findings& Inquiry::advance() {
   for (auto call = calls_.begin(); call != calls_.end();) {
     const auto& outcome = call->second->outcome();
     if (outcome) take(call->first, *outcome);
     call = outcome ? calls_.erase(call) : std::next(call);
   }
+  if (const auto ping = calls_.find(subject_.silent); offer_ && ping != calls_.end())
+    offer_->counts_from = std::max(offer_->counts_from, ping->second->moved() + offer_->grace);
   if (offer_ && (env_.now() >= offer_->counts_from || !calls_.contains(subject_.silent))) {
     if (!findings_.answers) findings_.relay = offer_->relay;
     offer_.reset();
     asked_ = servers_.size();
   }
   while (has_more_to_ask() && !findings_.successor &&
-         (calls_.empty() || env_.now() >= last_asked_ + kAskNextAfter))
+         (calls_.empty() || env_.now() >= next_question()))
     ask(servers_[asked_++]);
   return findings_;
 }
 
 Instant Inquiry::next_look() const {
-  const Instant end = begun_ + kLifetime;
-  if (offer_) return std::min(end, offer_->counts_from);
+  if (offer_) return std::min(end_, offer_->counts_from);
   const bool asks = has_more_to_ask() && !findings_.successor;
-  return asks ? std::min(end, last_asked_ + kAskNextAfter) : end;
+  return asks ? std::min(end_, next_question()) : end_;
 }
 
 std::shared_ptr<Inquiry> Inquiries::find(const Inquiry::Subject& subject) const {

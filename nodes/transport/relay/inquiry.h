@@ -22,6 +22,7 @@
 #include "core/env/task.h"
 #include "core/rpc/client.h"
 #include "core/rpc/pending_call.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 
@@ -30,7 +31,8 @@ bool came_from(const rpc::Client& rpc, const Address& server, const Result<rpc::
 
 class Inquiry {
  public:
-  static constexpr Duration kLifetime = 1s;
+  // Without the round trips to the servers that are asked.
+  static constexpr Duration kLifetime = waits::kOpinion;
 
   struct Subject {
     Address silent;
@@ -54,7 +56,7 @@ class Inquiry {
   const Findings& advance();
   // When advance() has something to do although no call has ended.
   Instant next_look() const;
-  bool expired() const { return env_.now() >= begun_ + kLifetime; }
+  bool expired() const { return env_.now() >= end_; }
   // Nothing more will be found.
   bool exhausted() const { return calls_.empty() && !has_more_to_ask() && !offer_; }
 
@@ -62,9 +64,11 @@ class Inquiry {
   struct Offer {
     Address relay;
     Instant counts_from;
+    Duration grace;  // for the ping, after it last moved
   };
 
   bool has_more_to_ask() const;
+  Instant next_question() const;
   void ask(const Address& server);
   void take(const Address& server, const Result<rpc::Reply>& outcome);
 
@@ -75,6 +79,7 @@ class Inquiry {
   const std::vector<Address> servers_;
   const bool passed_on_;
   const Instant begun_;
+  Instant end_;
   Instant last_asked_;
   size_t asked_ = 0;  // of servers_
   std::map<Address, std::unique_ptr<rpc::PendingCall>> calls_;

@@ -6,6 +6,7 @@
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/method.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -23,7 +24,13 @@ bool reaches(const Result<rpc::Reply>& outcome) {
 }  // namespace
 
 Race::Race(Env& env, rpc::Client& rpc, Course course, std::function<void()> wake)
-    : env_(env), rpc_(rpc), course_(std::move(course)), wake_(std::move(wake)), begun_(env.now()) {
+    : env_(env),
+      rpc_(rpc),
+      course_(std::move(course)),
+      wake_(std::move(wake)),
+      begun_(env.now()),
+      rival_due_(begun_ + std::max(kHeadStart, (kWinningFactor - kRivalPings) *
+                                                   rpc.estimate(course_.rival).round_trip_min)) {
   present_ping_ = ping(course_.present, [this] { present_ended_ = env_.now(); });
   if (!present_ping_) present_ended_ = begun_;
 }
@@ -31,15 +38,15 @@ Race::Race(Env& env, rpc::Client& rpc, Course course, std::function<void()> wake
 std::unique_ptr<rpc::PendingCall> Race::ping(const Address& server, std::function<void()> ended) {
   proto::FindLeaderRequest request;
   if (server != course_.target) request.set_silent(course_.target.to_string());
-  auto call =
-      rpc_.start(server, rpc::Method::kFindLeader, rpc::serialize(request), 2s, std::move(ended));
+  auto call = rpc_.start(server, rpc::Method::kFindLeader, rpc::serialize(request), waits::kAnswer,
+                         std::move(ended));
   if (!call) return nullptr;
   return *std::move(call);
 }
 
 void Race::advance() {
   if (present_ended_) return;
-  if (!rival_begun_ && env_.now() >= begun_ + kHeadStart) {
+  if (!rival_begun_ && env_.now() >= rival_due_) {
     rival_begun_ = env_.now();
     rival_ping_ = ping(course_.rival, wake_);
   }
@@ -56,7 +63,7 @@ void Race::advance() {
 }
 
 Instant Race::next_look(Instant latest) const {
-  return present_ended_ || rival_begun_ ? latest : std::min(latest, begun_ + kHeadStart);
+  return present_ended_ || rival_begun_ ? latest : std::min(latest, rival_due_);
 }
 
 std::optional<Duration> Race::winning_time() const {

@@ -49,6 +49,7 @@ class Race {
   const Course course_;
   const std::function<void()> wake_;
   const Instant begun_;
+  const Instant rival_due_;  // when the head start of the present way ends
   std::optional<Instant> present_ended_;
   std::optional<Instant> rival_begun_;
   std::optional<Duration> rival_took_;  // for all its pings

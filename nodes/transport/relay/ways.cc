@@ -56,12 +56,16 @@ struct Ways::Attempt {
   Server& server;
   Instant begun;
   Instant deadline;
+  Instant moved;
+  Instant in_transit;  // as `moved`, but not for a queue in the server
   Event ended;
   std::optional<Address> relay;
   std::shared_ptr<Inquiry> inquiry;
   std::unique_ptr<rpc::PendingCall> call;
   std::unique_ptr<Race> race;
+  bool behind_transfers = false;
 
+  bool goes_on(const Ways& ways);
   void begin_race_if_due(Ways& ways);
   void end_race(Ways& ways, bool served);
   Instant next_look(Instant latest) const {
@@ -69,6 +73,28 @@ struct Ways::Attempt {
     return race ? race->next_look(until) : until;
   }
 };
+
+// Notes the progress of the call. False when it has ended, or has been silent for its limit.
+bool Ways::Attempt::goes_on(const Ways& ways) {
+  const Address& hop = relay ? *relay : request.to;
+  if (const Instant last = call->moved(); last > moved) {
+    moved = last;
+    const rpc::LinkEstimate link = ways.rpc_.estimate(hop);
+    const Instant by_link = ways.rpc_.is_connected(hop)
+                                ? std::max({link.connected, link.delivered, link.congested})
+                                : moved;
+    in_transit = std::max(in_transit, std::min(by_link, moved));
+  }
+  // The caller's own transfers to other servers fill a deep queue, in which the request waits.
+  if (const Instant full = ways.rpc_.own_link().congested; full > in_transit) {
+    const rpc::LinkEstimate link = ways.rpc_.estimate(hop);
+    behind_transfers = link.round_trip > link.round_trip_min + waits::kGlance;
+    if (behind_transfers) in_transit = full;
+  }
+  if (request.transit != nullptr) request.transit->add(begun, in_transit);
+  deadline = call->due();
+  return !call->outcome() && ways.env_.now() < deadline;
+}
 
 // Races are timed from `next_search`, which they advance no further than to the present: a failed
 // connection postpones the next race, but a race postpones no search.
@@ -93,6 +119,9 @@ void Ways::Attempt::begin_race_if_due(Ways& ways) {
 void Ways::Attempt::end_race(Ways& ways, bool served) {
   const std::unique_ptr<Race> over = std::move(race);
   if (!over || !served || ways.relay_to(request.to) != relay) return;
+  // A ping that waited behind long frames says nothing of the route.
+  const rpc::LinkEstimate link = ways.rpc_.estimate(relay.value_or(request.to));
+  if (std::max(link.delivered, link.congested) > begun) return;
   const auto round_trip = over->winning_time();
   if (!round_trip) return;
   ways.env_.log().info("the route to the metadata server {} is slow; through {} it takes {} ms",
@@ -110,12 +139,17 @@ Ways::Ways(Env& env, rpc::Client& rpc, std::function<std::vector<Address>()> ser
       inquiries_(env, rpc, false) {}
 
 Task<Ways::Outcome> Ways::call(Request request) {
-  const Duration limit = std::clamp(request.limit, Duration(0), Duration(limits::kCallDeadlineMax));
+  // The handler gets this limit, too, and its peers may be as far away as its caller.
+  const Duration least = waits::kRoundTrips * rpc_.estimate(request.to).round_trip;
+  const Duration limit =
+      std::min<Duration>(std::max(request.limit, least), limits::kCallDeadlineMax);
   Server& server = servers_[request.to];
   Attempt attempt{.request = std::move(request),
                   .server = server,
                   .begun = env_.now(),
                   .deadline = env_.now() + limit,
+                  .moved = env_.now(),
+                  .in_transit = env_.now(),
                   .ended = Event(env_)};
   const Request& asked = attempt.request;
   if (server.detour) try_direct_way(asked.to);
@@ -136,21 +170,26 @@ Task<Ways::Outcome> Ways::call(Request request) {
       const Duration waited = next ? env_.now() - attempt.begun : asked.limit;
       co_return Outcome{.reply = fail(attempt.call->give_up(waited)),
                         .next = std::move(next),
-                        .relayed = attempt.relay.has_value()};
+                        .relayed = attempt.relay.has_value(),
+                        .transit = attempt.in_transit - attempt.begun};
     }
   }
   Outcome outcome = finish(
       attempt, started ? *std::move(attempt.call->outcome()) : fail(std::move(started).error()));
   attempt.call.reset();
   attempt.end_race(*this, outcome.reply.has_value());
+  // A look-up or a connection that fails slowly, again and again, must use the caller's time up.
+  if (attempt.behind_transfers || came_from(rpc_, attempt.relay.value_or(asked.to), outcome.reply))
+    outcome.transit = attempt.in_transit - attempt.begun;
   if (!attempt.relay && !came_from(rpc_, asked.to, outcome.reply))
     outcome.next = co_await search_after_failure(attempt);
   co_return outcome;
 }
 
 Task<Result<rpc::Reply>> Ways::read(Request request) {
-  const Instant deadline = env_.now() + request.limit;
+  const Instant begun = env_.now();
   Outcome outcome = co_await call(request);
+  const Instant deadline = begun + request.limit + outcome.transit;
   if (outcome.next && env_.now() < deadline) {
     request.to = *outcome.next;
     request.limit = deadline - env_.now();
@@ -169,13 +208,33 @@ Duration Ways::patience() const {
   return std::clamp(kPatienceFactor * usual_latency_, kPatienceMin, kPatienceMax);
 }
 
+// No route can be quicker than this. Zero until two servers can be compared.
+Duration Ways::shortest_round_trip() const {
+  const std::vector<Address> helpers = helpers_();
+  Duration shortest = Duration::max();
+  size_t measured = 0;
+  for (const Address& helper : helpers) {
+    const Duration round_trip = rpc_.estimate(helper).round_trip;
+    if (round_trip == Duration::zero() || !rpc_.is_connected(helper)) continue;
+    shortest = std::min(shortest, round_trip);
+    ++measured;
+  }
+  return measured >= std::clamp<size_t>(helpers.size(), 1, 2) ? shortest : Duration::zero();
+}
+
 // Waits for the call to end. Returns an address when the call is to be given up for it.
 Task<std::optional<Address>> Ways::watch(Attempt& attempt) {
   const Request& request = attempt.request;
   attempt.inquiry = inquiries_.find({.silent = request.to, .group = request.group});
-  while (!attempt.call->outcome() && env_.now() < attempt.deadline) {
+  while (attempt.goes_on(*this)) {
     if (attempt.race) attempt.race->advance();
-    const Instant silent_at = std::max(attempt.begun, attempt.server.heard) + patience();
+    const Instant last_sign = std::max(attempt.moved, attempt.server.heard);
+    Instant silent_at = last_sign + patience();
+    if (env_.now() >= silent_at)
+      silent_at = std::max(silent_at, last_sign + 2 * shortest_round_trip());
+    // A request that is still moving needs no other route, whatever became of the ping behind it.
+    if (attempt.moved >= attempt.begun + kPatienceMin && env_.now() < attempt.moved + patience())
+      attempt.inquiry.reset();
     if (!attempt.inquiry && env_.now() < silent_at) {
       co_await attempt.ended.wait_until(attempt.next_look(silent_at));
       continue;
@@ -185,8 +244,7 @@ Task<std::optional<Address>> Ways::watch(Attempt& attempt) {
       if (*next != request.to || !is_harmful_when_late(request.method) || attempt.call->withdraw())
         co_return next;
       // The same server would get two copies. Later requests take the new way.
-      while (!attempt.call->outcome() && env_.now() < attempt.deadline)
-        co_await attempt.ended.wait_until(attempt.deadline);
+      while (attempt.goes_on(*this)) co_await attempt.ended.wait_until(attempt.deadline);
       break;
     }
     if (attempt.inquiry) co_await inquiries_.wait(attempt.next_look(attempt.inquiry->next_look()));
@@ -200,12 +258,16 @@ std::optional<Address> Ways::conclude(Attempt& attempt) {
   const Inquiry::Findings found = attempt.inquiry->advance();
   const bool in_vain = found.deposed && is_lost_with_leadership(request.method);
   if (found.successor && (!found.answers || in_vain)) return found.successor;
-  if (found.answers && attempt.relay) {
+  // A full link loses packets, and TCP needs a while to repair that. A copy would only add load.
+  const rpc::LinkEstimate link = rpc_.estimate(attempt.relay.value_or(request.to));
+  const bool repairing = std::max(link.delivered, link.congested) >
+                         env_.now() - waits::kOpinion - waits::kRoundTrips * link.round_trip;
+  if (found.answers && attempt.relay && !repairing) {
     end_detour(request.to);
     return request.to;
   }
-  if (found.relay && found.relay != attempt.relay && can_take_detour(request.method) &&
-      !(attempt.relay && MUTANT("M3301"))) {
+  if (found.relay && found.relay != attempt.relay && !repairing &&
+      can_take_detour(request.method) && !(attempt.relay && MUTANT("M3301"))) {
     begin_detour(request.to, *found.relay);
     return request.to;
   }
@@ -237,7 +299,8 @@ Ways::Outcome Ways::finish(Attempt& attempt, Result<rpc::Reply> reply) {
 Task<std::optional<Address>> Ways::search_after_failure(Attempt& attempt) {
   const Request& request = attempt.request;
   if (env_.now() < attempt.server.next_search) co_return std::nullopt;
-  const Instant end = std::min(attempt.deadline, env_.now() + kFailureSearchLimit);
+  const Instant end =
+      std::min(attempt.deadline, env_.now() + kFailureSearchLimit + 2 * shortest_round_trip());
   attempt.server.next_search = env_.now() + kFailureSearchEvery;
   attempt.inquiry = inquire(request, false);
   for (;;) {
@@ -284,9 +347,11 @@ void Ways::end_detour(const Address& to) {
 // A late answer does not count: a slow or lossy link would end the detour again and again.
 void Ways::try_direct_way(const Address& to) {
   Detour& detour = *servers_.at(to).detour;
-  if (detour.ping && (detour.ping->outcome() || env_.now() >= detour.pinged + kDirectPingLimit)) {
+  if (detour.ping && (detour.ping->outcome() || env_.now() >= detour.ping->due())) {
     const auto& outcome = detour.ping->outcome();
-    const bool quick = outcome && *outcome && detour.ping_ended - detour.pinged <= patience();
+    const bool quick = outcome && *outcome &&
+                       detour.ping_ended - detour.pinged <=
+                           std::max(patience(), 2 * rpc_.estimate(detour.relay).round_trip);
     detour.quick_pings = quick ? detour.quick_pings + 1 : 0;
     detour.ping.reset();
   }

@@ -21,6 +21,7 @@
 #include "core/rpc/method.h"
 #include "core/rpc/types.h"
 #include "nodes/transport/relay/inquiry.h"
+#include "nodes/transport/relay/transit_time.h"
 
 namespace dogfs::nodes {
 
@@ -30,8 +31,9 @@ class Ways {
     Address to;
     rpc::Method method{};
     Buffer message;
-    Duration limit{};
+    Duration limit{};                // of silence
     std::optional<GroupId> group{};  // whose leader is meant; absent: this very server
+    TransitTime* transit = nullptr;  // if given, runs while the request is in transit
   };
   struct Outcome {
     Result<rpc::Reply> reply;  // as of rpc::Client::call
@@ -39,6 +41,7 @@ class Ways {
     // which another way was found.
     std::optional<Address> next{};
     bool relayed = false;
+    Duration transit{};  // the part of the attempt in which it made progress
   };
 
   // `servers` gives the metadata servers that may be asked for help, and `first` the place in that
@@ -69,6 +72,7 @@ class Ways {
   struct Attempt;
 
   Duration patience() const;
+  Duration shortest_round_trip() const;
   Task<std::optional<Address>> watch(Attempt& attempt);
   std::optional<Address> conclude(Attempt& attempt);
   Task<std::optional<Address>> search_after_failure(Attempt& attempt);

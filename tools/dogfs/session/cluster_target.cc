@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "tools/client/profile_members.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
 #include "tools/dogfs/cli/warning.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
@@ -45,7 +46,10 @@ nodes::ClientOptions ClusterTarget::client_options() const {
   nodes::ClientOptions options;
   options.metadata = metadata;
   options.refused_limit = 1500ms;  // a person waits; servers that are starting need less
-  if (local) options.cluster = local->cluster();
+  if (local)
+    options.cluster = local->cluster();
+  else
+    options.saved = members_of_profile(profile().value_or(std::nullopt), metadata);
   return options;
 }
 

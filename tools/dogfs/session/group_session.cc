@@ -15,7 +15,8 @@ Task<> keep_connections(Nursery& children, nodes::GroupAdmin& admin, GroupAdminB
 }  // namespace
 
 Task<Result<void>> with_group_admin(Env& env, nodes::ClientOptions options, GroupAdminBody body) {
-  nodes::GroupAdmin admin(env, options.metadata, options.cluster);
+  nodes::GroupAdmin admin(env, options.metadata, options.cluster,
+                          std::make_shared<nodes::KnownMembers>(options.metadata, options.saved));
   Result<void> result;
   co_await nursery(
       env, [&](Nursery& children) { return keep_connections(children, admin, body, result); });

@@ -26,7 +26,11 @@ Task<Result<void>> fetch_report(nodes::SecurityAdmin& admin, nodes::SecurityRepo
 
 Task<Result<void>> with_security_admin(Env& env, nodes::ClientOptions options, SecurityBody body) {
   nodes::SecurityAdmin admin(
-      env, {.servers = options.metadata, .refused_limit = options.refused_limit}, options.cluster);
+      env,
+      {.servers = options.metadata,
+       .refused_limit = options.refused_limit,
+       .members = std::make_shared<nodes::KnownMembers>(options.metadata, options.saved)},
+      options.cluster);
   Result<void> result;
   co_await nursery(env, [&](Nursery& children) {
     return ask_beside(children, admin, body(env, admin), result);

@@ -34,7 +34,9 @@ Task<Result<void>> with_root_keys(Env& env, nodes::Client& client, nodes::Client
                                   RootKeyBody body) {
   rpc::Client rpc(env, {.cluster = options.cluster});
   nodes::RootKeyCalls calls(env, rpc,
-                            {.servers = options.metadata, .refused_limit = options.refused_limit});
+                            {.servers = options.metadata,
+                             .refused_limit = options.refused_limit,
+                             .members = client.members()});
   nodes::RootKeyChange change(env, client, calls);
   Result<void> outcome;
   co_await nursery(env, [&](Nursery& children) {

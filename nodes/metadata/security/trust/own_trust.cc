@@ -7,8 +7,8 @@
 namespace dogfs::nodes {
 namespace {
 
-Task<> beside_connections(Nursery& children, rpc::Client& client, Task<> work) {
-  children.spawn(client.run());
+Task<> beside_connections(Nursery& children, MetadataCalls& metadata, Task<> work) {
+  children.spawn(metadata.run());
   co_await std::move(work);
 }
 
@@ -24,7 +24,7 @@ Task<> OwnTrust::with_calls(rpc::Identity identity, std::vector<Address> servers
   rpc::Client client(env_, std::move(identity));
   MetadataCalls metadata(env_, client, {.servers = std::move(servers)});
   co_await nursery(env_, [&](Nursery& children) {
-    return beside_connections(children, client, work(metadata));
+    return beside_connections(children, metadata, work(metadata));
   });
 }
 

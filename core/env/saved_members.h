@@ -1,0 +1,21 @@
+#pragma once
+// SavedMembers: the metadata servers that a program has learned of in earlier runs, and how it
+// keeps those of this run. A plain value, which a program hands to its client.
+
+#include <functional>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/env/network.h"
+
+namespace dogfs {
+
+struct SavedMembers {
+  ClusterId cluster{};
+  // They are asked only after the servers that the program was given.
+  std::vector<Address> servers{};
+  // Called on the client's thread when the members of `cluster` have changed. May be empty.
+  std::function<void(const std::vector<Address>& members)> save{};
+};
+
+}  // namespace dogfs

@@ -1,0 +1,39 @@
+#pragma once
+// MemberFile: the file "metadata-servers" in each data directory of a chunk server. With it the
+// server finds its cluster after a restart, although all servers of its --join were replaced. It
+// is a hint: a damaged copy is ignored. Owned by the ChunkNode, which runs run(); one thread.
+
+#include <cstddef>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/ids.h"
+#include "core/chunk/disks.h"
+#include "core/env/event.h"
+#include "core/env/saved_members.h"
+
+namespace dogfs::nodes {
+
+class MemberFile {
+ public:
+  // No file is written as long as all members are among `given`.
+  MemberFile(Env& env, chunk::Disks& disks, std::vector<Address> given);
+
+  // The servers that any copy names for this cluster. The result refers to this object.
+  Task<SavedMembers> read(ClusterId cluster);
+  // Writes each change, for ever. The disks are open.
+  Task<> run();
+
+ private:
+  Task<Result<std::vector<Address>>> read_copy(size_t disk, ClusterId cluster);
+  Task<Result<void>> write_copy(size_t disk);
+  void note(const std::vector<Address>& members);
+
+  Env& env_;
+  chunk::Disks& disks_;
+  const std::vector<Address> given_;
+  std::vector<Address> members_;
+  Event changed_;
+};
+
+}  // namespace dogfs::nodes

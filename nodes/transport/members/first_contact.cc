@@ -1,0 +1,105 @@
+#include "nodes/transport/members/first_contact.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/env/event.h"
+#include "core/rpc/waits.h"
+#include "nodes/transport/cluster_vote.h"
+#include "nodes/transport/members/member_question.h"
+
+namespace dogfs::nodes {
+
+struct FirstContact::Count {
+  ClusterVotes votes;
+  std::map<ClusterId, Address> leaders;
+  bool found_server = false;       // if only a blank or distrusted server
+  Instant moved = Instant::min();  // the last step of the connections that are still being made
+  Duration round_trip{};           // the longest
+};
+
+bool FirstContact::is_needed() const {
+  return !rpc_.identity().cluster && (known_.size() > 1 || !known_.saved().servers.empty());
+}
+
+// A server that is there and refuses the key may be of a new cluster at an old address. Its caller
+// must not be led to the cluster of the saved servers.
+Task<Result<std::optional<Address>>> FirstContact::make(Duration limit, TransitTime& transit) {
+  rpc_.defer_cluster();
+  std::vector<Address> servers = known_.preferred();
+  Count found = co_await poll(servers, limit, transit);
+  const size_t preferred = servers.size();
+  for (const auto* further : {&known_.others(), &known_.saved().servers})
+    for (const Address& server : *further)
+      if (std::ranges::count(servers, server) == 0) servers.push_back(server);
+  if (!found.found_server && servers.size() > preferred)
+    found = co_await poll(std::move(servers), limit, transit);
+  CO_TRY(cluster, found.votes.winner(limit));
+  rpc_.keep_to(cluster);
+  if (!cluster || cluster != rpc_.identity().cluster) co_return std::nullopt;
+  known_.use_saved(cluster);
+  known_.note_use();
+  if (found.leaders.contains(cluster)) co_return found.leaders.at(cluster);
+  const std::vector<Address>& voters = found.votes.by_cluster.at(cluster);
+  co_return voters[env_.random().below(voters.size())];
+}
+
+void FirstContact::greet(const Address& server) {
+  const auto asked = questions_.find(server);
+  if (asked != questions_.end() && (!asked->second->outcome() || rpc_.is_connected(server))) return;
+  auto call = rpc_.start(server, rpc::Method::kFindLeader, member_question(known_), waits::kAnswer,
+                         [this] { rpc_.connected().notify(); });
+  if (call) questions_[server] = *std::move(call);
+}
+
+FirstContact::Count FirstContact::count(const std::vector<Address>& servers) const {
+  Count found;
+  for (const Address& server : servers) {
+    const auto peer = rpc_.is_connected(server) ? rpc_.peer(server) : std::nullopt;
+    found.found_server = found.found_server || peer || rpc_.distrusts(server);
+    if (peer && peer->identity.cluster) {
+      found.votes.by_cluster[peer->identity.cluster].push_back(server);
+      if (peer->identity.leads) found.leaders.emplace(peer->identity.cluster, server);
+    }
+    found.round_trip = std::max(found.round_trip, rpc_.estimate(server).round_trip);
+    const auto asked = questions_.find(server);
+    if (peer || asked == questions_.end()) continue;
+    const bool connecting = !asked->second->outcome();
+    if (connecting) found.moved = std::max(found.moved, asked->second->moved());
+    found.votes.silent = found.votes.silent || connecting || !rpc_.refusal(server);
+  }
+  return found;
+}
+
+Task<FirstContact::Count> FirstContact::poll(std::vector<Address> servers, Duration limit,
+                                             TransitTime& transit) {
+  const Instant begun = env_.now();
+  for (const Address& server : servers) greet(server);
+  for (Instant enough = kNever;;) {
+    Count found = count(servers);
+    if (found.moved == Instant::min()) co_return found;
+    transit.add(begun, found.moved);
+    const Instant now = env_.now();
+    // The leader's handshake is worth as long a wait as a redirect would take.
+    if (2 * found.votes.most() > servers.size() || found.leaders.contains(known_.saved().cluster))
+      enough = std::min(enough, found.leaders.empty() ? now + found.round_trip : now);
+    else if (found.votes.most() > 0)
+      enough = std::min(enough, now + ClusterVotes::second_opinion(found.round_trip));
+    const Instant end =
+        std::min(enough, std::max(begun, found.moved) +
+                             std::max(limit, waits::kRoundTrips * found.round_trip));
+    if (now >= end) co_return found;
+    co_await rpc_.connected().wait_until(std::min(end, now + waits::kGlance));
+  }
+}
+
+void FirstContact::collect() {
+  if (!rpc_.identity().cluster) return;
+  std::erase_if(questions_, [this](const auto& question) {
+    const auto& answer = question.second->outcome();
+    if (answer && *answer) take_member_answer(rpc_, question.first, (*answer)->message, known_);
+    return answer.has_value();
+  });
+}
+
+}  // namespace dogfs::nodes
