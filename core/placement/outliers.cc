@@ -21,6 +21,8 @@ void Outliers::hear(Subject subject, const Report& report, Instant now) {
   Record& record = entry->second;
   if (is_new) record.slow = report.called_slow;
   if (now - record.heard > kReportHoldsFor) record.contrary_since.reset();
+  if (is_new || now - record.heard > kReportHoldsFor || report.latency >= limit())
+    record.within_limit_since = now;
   record.latency = report.latency;
   record.heard = now;
   ++record.reports;
@@ -93,9 +95,10 @@ void Outliers::judge(Instant now) {
     const Duration latency = record.latency.value_or(Duration());
     wants_peers_ |= record.slow ? usual_is_old : latency >= kMargin;
     if (record.slow) {
+      const bool sound = contrary_for(record, 2 * latency < limit()) >= record.sound_after ||
+                         record.heard - record.within_limit_since > kSoundAfterMax;
       // Mutant M466: a slow disk or server never comes back.
-      if (contrary_for(record, 2 * latency < limit()) < record.sound_after || MUTANT("M466"))
-        continue;
+      if (!sound || MUTANT("M466")) continue;
       record.slow = false;
       record.contrary_since.reset();
       record.released = now;

@@ -24,6 +24,7 @@ class Outliers {
   static constexpr Duration kSlowAfter = std::chrono::seconds(3);
   static constexpr uint32_t kReportsMin = 4;
   // It is sound again after this time below half of the limit. Each relapse doubles the time.
+  // Just below the limit it takes the longest time.
   static constexpr Duration kSoundAfterMin = std::chrono::seconds(5);
   static constexpr Duration kSoundAfterMax = std::chrono::seconds(60);
   // The latency of a measurement that never ends: worse than any other.
@@ -63,6 +64,7 @@ class Outliers {
     uint64_t contrary_report = 0;
     Duration sound_after = kSoundAfterMin;
     std::optional<Instant> released;
+    Instant within_limit_since;
   };
 
   Duration limit() const;

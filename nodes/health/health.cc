@@ -173,7 +173,22 @@ bool has_no_margin(size_t voters, size_t heard) {
   return voters > 1 && heard <= voters / 2 + 1 && heard < voters;
 }
 
-void judge_metadata(const GroupView& group, Findings& out) {
+std::string advice_on_unheard(const std::vector<std::string>& members, const DataPaths& paths) {
+  const auto runs = [&](const std::string& name) {
+    const auto path = std::ranges::find(paths.all, name, &DataPath::name);
+    // A path that was probed while the leader still heard the server is outdated.
+    return path != paths.all.end() && !path->heard &&
+           (path->works() || path->state == DataPath::State::kDropsLarge);
+  };
+  if (std::ranges::all_of(members, runs))
+    return fmt::format(
+        "{} {}; if this lasts, check the routes, firewall and MTU between the metadata servers",
+        agreeing(members.size(), "it answers", "they answer"), paths.from);
+  return std::string(agreeing(members.size(), "start it again; its log tells why it ended",
+                              "start them again; their logs tell why they ended"));
+}
+
+void judge_metadata(const GroupView& group, const DataPaths& paths, Findings& out) {
   std::vector<std::string> silent;
   std::vector<std::string> full;
   size_t voters = 0;
@@ -193,8 +208,7 @@ void judge_metadata(const GroupView& group, Findings& out) {
     const auto missed = static_cast<size_t>(std::ranges::count_if(other.voters, is_silent));
     return other.available && has_no_margin(other.voters.size(), other.voters.size() - missed);
   });
-  const std::string restart(agreeing(silent.size(), "start it again; its log tells why it ended",
-                                     "start them again; their logs tell why they ended"));
+  const std::string restart = advice_on_unheard(silent, paths);
   if (!no_margin && exposed != group.groups.end())
     out.push_back({"METADATA_NO_MARGIN", true,
                    fmt::format("the leader cannot reach {}; if one more member of metadata group "
@@ -428,7 +442,7 @@ Findings findings(const GroupView& group, const ClusterStatus& status, const Dat
   Findings out = path_findings(group, status, paths);
   if (auto stopped = groups_finding(group)) out.push_back(*std::move(stopped));
   if (auto apart = disagreement_finding(group)) out.push_back(*std::move(apart));
-  judge_metadata(group, out);
+  judge_metadata(group, paths, out);
   if (auto crowded = spread_finding(group, status)) out.push_back(*std::move(crowded));
   for (Finding& finding : master_key_findings(group)) out.push_back(std::move(finding));
   if (auto low = memory_finding(group)) out.push_back(*std::move(low));

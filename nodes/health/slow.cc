@@ -25,6 +25,7 @@ bool is_heard(const GroupView& group, const Node& node) {
 // Empty while a new leader has nothing to compare.
 std::string comparison(const char* measured, uint32_t own_us, uint32_t usual_us) {
   if (own_us == 0 || usual_us == 0) return "";
+  if (own_us / 2 <= usual_us) return " (the latest measurement is normal again)";
   return fmt::format(" ({} takes {:.1f} ms, and {:.1f} ms elsewhere)", measured, own_us / 1000.0,
                      usual_us / 1000.0);
 }

@@ -21,6 +21,26 @@ constexpr Duration kPingLimit = waits::kAnswer;
 constexpr Duration kPingsApart = 750ms;
 constexpr Duration kPingHoldsFor = 3s;
 
+// The few usual peers may all be at other sites. Until a near server is known, the others are tried
+// in turn.
+std::optional<Address> near_peer(const rpc::Client& rpc, const placement::ClusterMap& map,
+                                 NodeId self, size_t turn) {
+  std::vector<Address> untried;
+  for (const auto& [id, node] : map.nodes()) {
+    if (node.kind != placement::NodeKind::kChunk || id == self ||
+        node.state != placement::NodeState::kLive)
+      continue;
+    auto address = Address::parse(node.address);
+    if (!address) continue;
+    if (!rpc.is_connected(*address))
+      untried.push_back(*std::move(address));
+    else if (rpc.estimate(*address).round_trip < kLongHeartbeat)
+      return *std::move(address);
+  }
+  if (untried.empty()) return std::nullopt;
+  return untried[turn % untried.size()];
+}
+
 }  // namespace
 
 void LinkProbes::register_with(rpc::Server& server) {
@@ -75,7 +95,10 @@ std::vector<Address> LinkProbes::peers() const {
 
 // The first answer ends the round.
 Task<> LinkProbes::ping_peers(Nursery& children) {
-  const std::vector<Address> chosen = peers();
+  std::vector<Address> chosen = peers();
+  const auto turn = static_cast<size_t>((env_.now() - Instant()) / kPingsApart);
+  const auto near = near_peer(rpc_, map_, self_, turn);
+  if (near && std::ranges::count(chosen, *near) == 0) chosen.push_back(*near);
   for (const Address& peer : chosen) children.spawn(ping(peer));
   const auto is_known = [this](const Address& peer) { return env_.network().knows(peer.host); };
   // A slow name server says nothing about the links.

@@ -26,8 +26,8 @@ constexpr size_t kTrainLoadBytes = 24 * limits::kKiB;
 constexpr Duration kTrainLasts = 500ms;
 constexpr Duration kTrainPingLimit = waits::kAnswer;
 constexpr int kControlPingsMax = 4;
-constexpr int kRoundTripsOfShard = 3;  // begin, write and finish
 constexpr Duration kQuickTrain = placement::Outliers::kMargin / 2;
+constexpr Duration kFarPing = 5ms;
 constexpr Duration kTrainsApart = 2s;
 constexpr Duration kSuspectTrainsApart = 400ms;
 constexpr Duration kTrainHoldsFor = 4s;
@@ -120,8 +120,8 @@ Task<> TransferProbes::test_peer(Address peer, Buffer load) {
   train_ended_.notify();
 }
 
-// The usual round trip is taken off each ping, so distance and a busy event loop count only as
-// often as they do for a shard. The time for the bytes and for retransmissions is left.
+// The usual round trip is taken off each ping, since LinkProbes measures distance. The time for the
+// bytes and for retransmissions is left.
 Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer load) {
   // The first ping may have to connect. It gets stuck behind certificates or an earlier load.
   const Instant asked = env_.now();
@@ -133,9 +133,16 @@ Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer lo
     if (!co_await rpc::knock(env_, peer, kTrainPingLimit)) co_return std::nullopt;
     co_return placement::Outliers::kEndless;
   }
+  // A first load opens TCP's window, which takes round trips.
+  const Instant opened = env_.now();
+  if (opened - asked >= kFarPing &&
+      !co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(), kTrainPingLimit, load)) {
+    if (env_.now() - opened < kTrainLasts) co_return std::nullopt;
+    co_return placement::Outliers::kEndless;
+  }
   const Instant begun = env_.now();
   std::vector<Duration> empty;
-  while (std::ssize(empty) < kTrainPairs && (empty.empty() || env_.now() - begun < kTrainLasts)) {
+  while (std::ssize(empty) < kTrainPairs && (empty.empty() || env_.now() - opened < kTrainLasts)) {
     for (const bool loaded : {false, true}) {
       const Instant sent = env_.now();
       const auto reply = co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(),
@@ -156,8 +163,10 @@ Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer lo
     if (!co_await rpc_.call(peer, rpc::Method::kChunkPing, Buffer(), kTrainPingLimit)) break;
     if (const Duration took = env_.now() - sent; 2 * took < usual) usual = took;
   }
-  co_return (kTrainPairs * std::max(pair - 2 * usual, Duration())) +
-      (kRoundTripsOfShard * std::min(usual, links_.round_trip().value_or(usual)));
+  // TCP may pace a window over half of a round trip, in each direction.
+  const Duration pacing = std::min(usual, rpc_.estimate(peer).round_trip_min);
+  const Duration excess = std::max(pair - (2 * usual) - pacing, Duration());
+  co_return excess* kTrainPairs;
 }
 
 }  // namespace dogfs::nodes

@@ -109,7 +109,11 @@ std::optional<Finding> large_packets_finding(const DataPaths& paths) {
 std::vector<Finding> path_findings(const GroupView& group, const ClusterStatus& status,
                                    const DataPaths& paths) {
   std::vector<Finding> all;
-  for (const auto& found : {large_packets_finding(paths), unreachable_finding(paths),
+  std::optional<Finding> dropped = large_packets_finding(paths);
+  const auto leader = std::ranges::find(paths.all, group.leader, &DataPath::node);
+  if (leader != paths.all.end() && leader->state == DataPath::State::kDropsLarge)
+    dropped->error = true;
+  for (const auto& found : {dropped, unreachable_finding(paths),
                             loopback_finding(status.map, paths), gateways_finding(group)})
     if (found) all.push_back(*found);
   return all;

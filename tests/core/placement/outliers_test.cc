@@ -108,6 +108,15 @@ TEST_CASE("a slow server that wavers about the limit stays slow") {
   CHECK_EQ(servers.slow(), "0");
 }
 
+TEST_CASE("a far server that stays within the limit for over a minute is sound again") {
+  Reporters servers;
+  servers.latencies[0] = 400ms;
+  servers.pass(4s);
+  servers.latencies[0] = 80ms;
+  servers.pass(61s);
+  CHECK_EQ(servers.slow(), "");
+}
+
 TEST_CASE("each relapse doubles the wait, up to a minute") {
   Reporters servers;
   for (const Duration wait : {5s, 10s, 20s, 40s, 60s, 60s}) {

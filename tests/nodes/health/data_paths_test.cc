@@ -140,6 +140,18 @@ TEST_CASE("far and narrow links and a slow name server raise no alarm") {
   CHECK_EQ(stage.ready(gateway), 200);
 }
 
+TEST_CASE("the distance of a server does not keep it marked as slow") {
+  PathStage stage;
+  const sim::Host& far = *stage.cluster.chunk()[0];
+  stage.world.fabric().set_link(far, {.latency = 40ms});
+  stage.drop_large(far, true);
+  stage.world.run_for(30s);
+  CHECK(stage.status() == doctest::Contains("chunk-1 has slow links"));
+  stage.world.fabric().heal();
+  stage.world.run_for(30s);
+  CHECK(stage.status() == "");
+}
+
 TEST_CASE("test transfers take less than a tenth of a narrow link") {
   PathStage stage;
   sim::Fabric& fabric = stage.world.fabric();

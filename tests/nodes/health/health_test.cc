@@ -97,6 +97,17 @@ TEST_CASE("status names a loopback address only in a cluster on several machines
   CHECK_EQ(codes("127.0.0.1", "10.0.0.1", kSilent), 1);
 }
 
+TEST_CASE("status does not advise to start a metadata server that answers the caller") {
+  Examined cluster;
+  cluster.group.members.push_back({.name = "meta-2"});
+  const auto advice = [&](DataPath::State state) {
+    const DataPaths paths{.all = {{.name = "meta-2", .heard = false, .state = state}}};
+    return findings(cluster.group, cluster.status, paths).at(0).next;
+  };
+  CHECK(advice(DataPath::State::kSilent).starts_with("start it again"));
+  CHECK(advice(DataPath::State::kOpen).contains("between the metadata servers"));
+}
+
 TEST_CASE("status warns of a clock that is off in either direction") {
   Examined cluster;
   for (const int64_t ahead : {-61, 3, 61}) {
