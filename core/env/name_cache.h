@@ -5,7 +5,7 @@
 // Only the first use of a name waits for the name server. Later uses ask again in the background,
 // so a name that has moved is noticed by the next attempt to connect. A look-up belongs to no
 // caller: its answer is kept however late it comes. While the name server fails, the last answer
-// stays. It is dropped when the name server says that the name no longer exists.
+// stays. It is dropped when the name server has said for ten minutes that there is no such name.
 
 #include <functional>
 #include <map>

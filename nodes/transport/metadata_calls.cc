@@ -95,9 +95,7 @@ MetadataCalls::MetadataCalls(Env& env, rpc::Client& rpc, MetadataCallOptions opt
       first_server_(env.random().below(members_->preferred().size())),
       ways_(
           env, rpc, [this] { return options_.relays ? options_.relays() : members_->preferred(); },
-          first_server_) {
-  members_->use_saved(rpc.identity().cluster);
-}
+          first_server_) {}
 
 Task<> MetadataCalls::run() {
   return nursery(env_, [this](Nursery& children) {
@@ -222,6 +220,7 @@ void MetadataCalls::forget_leader(GroupId group, const Address& server) {
 }
 
 Task<Result<void>> MetadataCalls::choose_cluster(Duration limit) {
+  members_->use_saved(rpc_.identity().cluster);  // a call to a chunk server may have settled it
   if (!contact_.is_needed()) co_return Result<void>();
   CO_TRY(first,
          co_await contact_.make(std::min(limit, options_.attempt_limit), transit_[kRootGroup]));
@@ -231,6 +230,7 @@ Task<Result<void>> MetadataCalls::choose_cluster(Duration limit) {
 
 Task<Result<void>> MetadataCalls::make_contact(Search& search) {
   const Instant begun = env_.now();
+  const Duration transit = transit_time(kRootGroup);
   const auto chosen = co_await choose_cluster(search.end() - begun);
   if (chosen && rpc_.identity().cluster) {
     search.postpone(env_.now() - begun);
@@ -240,6 +240,7 @@ Task<Result<void>> MetadataCalls::make_contact(Search& search) {
   if (!chosen) {
     search.refused = false;
     search.tried = members_->size();
+    search.postpone(transit_time(kRootGroup) - transit);
   }
   if (!chosen || env_.now() < search.end()) co_return chosen;
   // Failing look-ups have used the time up, and an attempt would begin another look-up.
@@ -403,6 +404,7 @@ bool MetadataCalls::knows_only_strangers() const {
 Address MetadataCalls::next_server(Search& search) const {
   if (search.redirect) return *std::exchange(search.redirect, std::nullopt);
   search.redirects = 0;
+  members_->use_saved(rpc_.identity().cluster);
   const std::vector<Address>& preferred = members_->preferred();
   for (;;) {
     const size_t turn = search.tried++ % members_->size();

@@ -214,6 +214,7 @@ class NewAddresses(MachineCase):
         eventually(lambda: host.run("cat", "/kept").stdout == b"k" * 2_000_000, "the file is read")
         (group,) = host.rows("admin", "group")
         self.assertEqual([member["id"] for member in group["members"]], [2])
+        self.assertIn(b"1 of 1 metadata", host.run("status").stdout)
         host.dogfs("ls", "/", "--cluster", new)
 
 

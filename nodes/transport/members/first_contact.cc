@@ -1,7 +1,10 @@
 #include "nodes/transport/members/first_contact.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
+
+#include <fmt/ranges.h>
 
 #include "core/env/event.h"
 #include "core/rpc/waits.h"
@@ -33,7 +36,21 @@ Task<Result<std::optional<Address>>> FirstContact::make(Duration limit, TransitT
     for (const Address& server : *further)
       if (std::ranges::count(servers, server) == 0) servers.push_back(server);
   if (!found.found_server && servers.size() > preferred)
-    found = co_await poll(std::move(servers), limit, transit);
+    found = co_await poll(servers, limit, transit);
+  if (found.votes.silent && found.votes.most() == 0) {
+    std::vector<std::string> reasons;
+    reasons.reserve(servers.size());
+    for (const Address& server : servers) {
+      const char* const state = rpc_.is_connected(server) ? " belongs to none yet"
+                                : env_.network().knows(server.host)
+                                    ? " is silent"
+                                    : " waits for the look-up of its name";
+      reasons.push_back(rpc_.refusal(server).value_or(server.to_string() + state));
+    }
+    co_return fail(Code::kUnavailable,
+                   "no metadata server names its cluster: {}; check these servers and the network",
+                   fmt::join(reasons, "; "));
+  }
   CO_TRY(cluster, found.votes.winner(limit));
   rpc_.keep_to(cluster);
   if (!cluster || cluster != rpc_.identity().cluster) co_return std::nullopt;

@@ -103,7 +103,8 @@ Task<> learn_cluster(Nursery& children, Env& env, nodes::GroupAdmin& admin, Prof
 }
 
 Task<Result<void>> log_in(Env& env, Output& output, nodes::ClientOptions options, Profile profile) {
-  nodes::GroupAdmin admin(env, options.metadata, options.cluster);
+  nodes::GroupAdmin admin(env, options.metadata, options.cluster,
+                          std::make_shared<nodes::KnownMembers>(options.metadata, options.saved));
   Result<void> learnt;
   co_await nursery(
       env, [&](Nursery& children) { return learn_cluster(children, env, admin, profile, learnt); });
