@@ -53,6 +53,9 @@ void put(const raft::AppendRequest& request, RaftMessage& message) {
   }
   out.set_commit(request.commit.value);
   out.set_read_round(request.read_round.value);
+  out.set_sent_at(request.sent_at);
+  out.set_round_trip(request.round_trip);
+  out.set_overtakes(request.overtakes);
 }
 
 void put(const raft::AppendReply& reply, RaftMessage& message) {
@@ -61,6 +64,8 @@ void put(const raft::AppendReply& reply, RaftMessage& message) {
   out.set_read_round(reply.read_round.value);
   out.set_short_of_space(reply.short_of_space);
   out.set_snapshot_above(reply.snapshot_above.value);
+  out.set_sent_at(reply.sent_at);
+  out.set_overtakes(reply.overtakes);
   if (!reply.rejection) return;
   out.mutable_rejection()->set_previous(reply.rejection->previous.value);
   put(reply.rejection->hint, *out.mutable_rejection()->mutable_hint());
@@ -113,7 +118,10 @@ Result<raft::Body> get(RaftAppendRequest& message) {
   }
   raft::AppendRequest request{.previous = get(message.previous()),
                               .commit = LogIndex(message.commit()),
-                              .read_round = raft::ReadRound(message.read_round())};
+                              .read_round = raft::ReadRound(message.read_round()),
+                              .sent_at = message.sent_at(),
+                              .round_trip = message.round_trip(),
+                              .overtakes = message.overtakes()};
   if (request.previous.index.value > std::numeric_limits<uint64_t>::max() - count) {
     return fail(Code::kInvalid, "an append after entry {}", request.previous.index);
   }
@@ -130,7 +138,9 @@ raft::Body get(const RaftAppendReply& message) {
   raft::AppendReply reply{.match = LogIndex(message.match()),
                           .read_round = raft::ReadRound(message.read_round()),
                           .short_of_space = message.short_of_space(),
-                          .snapshot_above = LogIndex(message.snapshot_above())};
+                          .snapshot_above = LogIndex(message.snapshot_above()),
+                          .sent_at = message.sent_at(),
+                          .overtakes = message.overtakes()};
   if (message.has_rejection()) {
     reply.rejection = {LogIndex(message.rejection().previous()), get(message.rejection().hint())};
   }

@@ -50,6 +50,7 @@ bool Core::has_unrequested() const {
 
 void Core::on(Tick) {
   ++now_;
+  patience_.tick();
   if (role() == Role::kLeader) return tick_leader();
   tick_election();
 }
@@ -90,7 +91,7 @@ void Core::on(Persisted persisted) {
   const uint64_t took = now_ - outstanding_.front().at;
   if (!leader() && took > 1 && !own_disk_hangs()) {
     restart_election_timer();
-    election_timeout_ += took;
+    election_timeout_ += in_timer_units(took);
   }
   while (!outstanding_.empty() && outstanding_.front().number <= persist_done_) {
     outstanding_.pop_front();
@@ -108,7 +109,7 @@ void Core::on(Persisted persisted) {
 void Core::on(const Compact& compact) {
   if (compact.snapshot.last.index <= log_.snapshot().last.index) return;
   if (role() == Role::kLeader) end_deferral();  // or a follower would need the snapshot
-  output_.forgotten = log_.compact(compact.snapshot, options_.tail_entries);
+  output_.forgotten = log_.compact(compact.snapshot, tail_behind(compact.snapshot.last.index));
   snapshot_changed_ = true;
 }
 
@@ -124,6 +125,7 @@ void Core::on(AllowCampaign) { campaign_allowed_ = true; }
 void Core::become_follower(Term term, const Member& leader) {
   CHECK(term >= hard_state_.term, "term {} after {}", term, hard_state_.term);
   if (term > hard_state_.term) {
+    if (hard_state_.term) patience_.begin_term(election_ticks());
     hard_state_ = {term, Member()};
     hard_state_changed_ = true;
     held_.clear();  // what an earlier term still had to say is void

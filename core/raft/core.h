@@ -22,7 +22,8 @@ struct Options {
   GroupId group;
   Member self;
   // A follower campaigns after election_ticks to 2 * election_ticks of silence; a leader whose
-  // quorum is silent for election_ticks steps down.
+  // quorum is silent for election_ticks steps down. Slow links lengthen both (README.md,
+  // "Timeouts"), but never a lease or the promise behind it.
   uint64_t election_ticks = 10;
   uint64_t tail_entries = 1024;  // kept behind a snapshot for slow followers
   size_t append_entries = limits::kAppendEntriesMax;
@@ -106,6 +107,11 @@ class Core {
   uint64_t ignored_messages() const { return ignored_messages_; }
   // So many more ticks end the lease, if nothing renews it; 0 when this member has none.
   uint64_t lease_ticks_left() const;
+  // The election timeout in force, and how long this member waits for an answer of another. Both
+  // are Options::election_ticks on a quick network.
+  uint64_t election_ticks() const;
+  uint64_t patience_with(const Member& member) const;
+  const Links& links() const { return links_; }
 
   // Names a snapshot of the state at `applied`, which must have been handed out and not be
   // forgotten: what Compact takes.
@@ -178,7 +184,7 @@ class Core {
   bool contradicts_committed(const AppendRequest& request) const;
   void append_missing(const AppendRequest& request, Follower& follower);
   LogIndex own_match(const Follower& follower) const;
-  void acknowledge();
+  void acknowledge(const AppendRequest& request = {});
   void acknowledge_if_news();
   void reject_append(const AppendRequest& request);
 
@@ -205,6 +211,16 @@ class Core {
   void want_snapshot(const Member& to, Progress& progress);
   void advance_commit();
   void advance_transfer();
+
+  // core_links.cc
+  void on(ReportLinks& report);
+  Link link_to(const Member& member) const;
+  Progress::Window window_for(const Member& member) const;
+  uint64_t round_trip_to(const Member& member, const Progress& progress) const;
+  Patience::RoundTrip round_trip_to_quorum() const;
+  bool is_heartbeat_due(const Member& member) const;
+  uint64_t in_timer_units(uint64_t ticks) const;
+  uint64_t tail_behind(LogIndex snapshot) const;
 
   // core_deferral.cc
   void defer_if_few(size_t bytes);
@@ -241,11 +257,16 @@ class Core {
 
   uint64_t now_ = 0;                   // ticks since construction
   uint64_t election_timer_start_ = 0;  // of a leader: when it last looked at its quorum
-  uint64_t election_timeout_ = 0;      // drawn anew for each wait
+  uint64_t election_timeout_ = 0;      // drawn anew for each wait; see in_timer_units()
   bool campaign_allowed_ = true;
   bool short_of_space_ = false;
   bool has_state_ = true;        // false from DropState until a snapshot is restored
   uint64_t promised_until_ = 0;  // with a lease: elects nobody before this tick
+
+  Links links_;
+  Patience patience_{options_.election_ticks};
+  Member last_leader_;                         // that this member followed
+  std::optional<uint64_t> leader_round_trip_;  // as that leader said; older builds do not
 
   // Persistence. A request is issued at most once per step; numbers count from 1.
   PersistNumber persist_issued_;

@@ -47,7 +47,7 @@ bool Core::may_campaign() const {
 bool Core::hears_leader() const {
   if (MUTANT("M16")) return false;
   if (role() == Role::kLeader) return true;  // quorum_is_active() keeps this honest
-  return leader() && now_ - election_timer_start_ < options_.election_ticks;
+  return leader() && now_ - election_timer_start_ < election_ticks();
 }
 
 void Core::receive_vote_request(const Envelope& envelope, const VoteRequest& request) {
@@ -92,13 +92,13 @@ void Core::campaign_in_place_of(const Member& behind) {
   const auto turn = std::ranges::count_if(configuration().voters, [&](const Member& voter) {
     return voter < options_.self && voter != behind && voter != leader();
   });
-  const uint64_t silence = now_ - election_timer_start_;
+  const uint64_t silence = in_timer_units(now_ - election_timer_start_);
   election_timeout_ = std::min(election_timeout_, silence + static_cast<uint64_t>(turn));
   tick_election();
 }
 
 void Core::tick_election() {
-  if (now_ - election_timer_start_ < election_timeout_) return;
+  if (in_timer_units(now_ - election_timer_start_) < election_timeout_) return;
   // A vote may be on its way to a slow disk. A new term would void it, and be no quicker.
   if (!leader() && !outstanding_.empty() && !own_disk_hangs()) return;
   if (may_campaign() && MUTANT("M16")) return campaign(/*transfer=*/false);
@@ -118,6 +118,7 @@ void Core::campaign_pre_vote() {
 
 void Core::campaign(bool transfer) {
   restart_election_timer();
+  if (term()) patience_.begin_term(election_ticks());
   hard_state_ = {term().next(), options_.self};
   hard_state_changed_ = true;
   held_.clear();

@@ -1,6 +1,7 @@
 // Followers: Raft paper sections 5.3 (log) and 7 (snapshots), thesis 3.10 (leadership transfer).
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/raft/core.h"
@@ -33,6 +34,7 @@ bool is_well_formed(const Envelope& envelope, const AppendRequest& request) {
 Follower* Core::follow(const Envelope& envelope) {
   if (role() == Role::kLeader) return nullptr;
   if (leader() != envelope.from) become_follower(term(), envelope.from);
+  if (std::exchange(last_leader_, envelope.from) != envelope.from) leader_round_trip_.reset();
   election_timer_start_ = now_;
   promised_until_ = now_ + options_.election_ticks;
   return &std::get<Follower>(role_);
@@ -42,9 +44,11 @@ void Core::receive(const Envelope& envelope, const AppendRequest& request) {
   if (!is_well_formed(envelope, request) || contradicts_committed(request)) return ignore();
   Follower* follower = follow(envelope);
   if (!follower) return ignore();
+  if (request.sent_at != 0) leader_round_trip_ = request.round_trip;
   if (!has_state_) {
     return send(envelope.from, AppendReply{.short_of_space = short_of_space_,
-                                           .snapshot_above = log_.last().index});
+                                           .snapshot_above = log_.last().index,
+                                           .sent_at = request.sent_at});
   }
   const bool new_round = request.read_round > follower->read_round;
   follower->read_round = std::max(follower->read_round, request.read_round);
@@ -62,7 +66,7 @@ void Core::receive(const Envelope& envelope, const AppendRequest& request) {
 
   // With entries still on their way to the disk, the answer waits for on(Persisted).
   const bool durable = log_.durable() >= verified || MUTANT("M5");
-  if (request.entries.empty() || new_round || durable) acknowledge();
+  if (request.entries.empty() || new_round || durable) acknowledge(request);
 }
 
 // Leader completeness rules this out while every member is correct. If one is not, the safe answer
@@ -100,12 +104,14 @@ LogIndex Core::own_match(const Follower& follower) const {
   return std::min(known, log_.durable());
 }
 
-void Core::acknowledge() {
+void Core::acknowledge(const AppendRequest& request) {
   auto& follower = std::get<Follower>(role_);
   follower.acknowledged = own_match(follower);
   send(follower.leader, AppendReply{.match = follower.acknowledged,
                                     .read_round = follower.read_round,
-                                    .short_of_space = short_of_space_});
+                                    .short_of_space = short_of_space_,
+                                    .sent_at = request.sent_at,
+                                    .overtakes = request.overtakes});
 }
 
 void Core::acknowledge_if_news() {
@@ -117,7 +123,8 @@ void Core::reject_append(const AppendRequest& request) {
   const auto& follower = std::get<Follower>(role_);
   AppendReply reply{.match = own_match(follower),
                     .read_round = follower.read_round,
-                    .short_of_space = short_of_space_};
+                    .short_of_space = short_of_space_,
+                    .sent_at = request.sent_at};
   reply.rejection = {request.previous.index, log_.last_at_most(request.previous)};
   send(follower.leader, std::move(reply));
 }

@@ -14,6 +14,8 @@ namespace {
 // it, but who lags needs the log and the snapshots on that disk. A disk that is only slow should
 // not move leadership about.
 constexpr uint64_t kHungDiskTimeouts = 4;
+// A probe may be refused, or be sent again, so it is small.
+constexpr size_t kProbeAppendBytesMax = 4 * limits::kKiB;
 
 }  // namespace
 
@@ -38,15 +40,15 @@ void Core::tick_leader() {
     for (auto& [member, progress] : leading().followers) progress.active = false;
   }
   Leader& leader = leading();
-  if (leader.transferee && ++leader.transfer_ticks >= options_.election_ticks) {
+  if (leader.transferee && ++leader.transfer_ticks >= patience_with(leader.transferee)) {
     leader.transferee = Member();
   }
   leader.reads.quickest.clear();
   end_deferral();
   begin_lease_round();
   for (auto& [member, progress] : leader.followers) {
-    progress.allow_probe();
-    send_heartbeat(member, progress);
+    if (now_ % std::max<uint64_t>(1, round_trip_to(member, progress)) == 0) progress.allow_probe();
+    if (is_heartbeat_due(member)) send_heartbeat(member, progress);
   }
   advance_membership();
 }
@@ -58,7 +60,7 @@ bool Core::quorum_is_active() {
   return is_quorum(configuration(), [&](const Member& voter) {
     if (same_member(voter, options_.self)) return alone || own_disk_moves();
     const Progress* progress = progress_of(voter);
-    return progress && progress->active;
+    return progress && (progress->active || !is_silent(voter));
   });
 }
 
@@ -152,11 +154,18 @@ void Core::send_appends_to(const Member& to, Progress& progress) {
     const LogIndex previous = progress.next().prev();
     const auto previous_term = log_.term_at(previous);
     if (!previous_term) return want_snapshot(to, progress);
-    AppendRequest request{
-        .previous = {previous, *previous_term},
-        .entries = log_.slice(progress.next(), {options_.append_entries, options_.append_bytes}),
-        .commit = announced_commit(),
-        .read_round = leading().reads.last_round};
+    size_t bytes = std::min(options_.append_bytes, link_to(to).append_bytes);
+    if (progress.state() == Progress::State::kProbe) {
+      bytes = std::min(bytes, kProbeAppendBytesMax);
+      if (entry_bytes(*log_.at(progress.next())) > kProbeAppendBytesMax) {
+        progress.sent(previous, 0);
+        return send_heartbeat(to, progress);
+      }
+    }
+    AppendRequest request{.previous = {previous, *previous_term},
+                          .entries = log_.slice(progress.next(), {options_.append_entries, bytes}),
+                          .commit = announced_commit(),
+                          .read_round = leading().reads.last_round};
     const LogIndex last = request.entries.back().index;
     progress.sent(last, log_.bytes_between(previous, last));
     send(to, std::move(request));
@@ -167,7 +176,10 @@ void Core::send_appends_to(const Member& to, Progress& progress) {
 // position zero, which everybody holds, if that position is forgotten: then only a snapshot helps,
 // whether or not the appends under way arrive.
 void Core::send_heartbeat(const Member& to, Progress& progress) {
-  AppendRequest request{.commit = announced_commit(), .read_round = leading().reads.last_round};
+  AppendRequest request{.commit = announced_commit(),
+                        .read_round = leading().reads.last_round,
+                        .sent_at = now_,
+                        .round_trip = round_trip_to(to, progress)};
   const LogIndex previous = progress.next().prev();
   const auto previous_term = log_.term_at(previous);
   if (!previous_term) want_snapshot(to, progress);
@@ -204,6 +216,7 @@ void Core::receive(const Envelope& envelope, const AppendReply& reply) {
 
   progress->active = true;
   progress->heard_at = now_;
+  progress->delay.answered(reply.sent_at, now_);
   progress->short_of_space = reply.short_of_space;
   if (reply.snapshot_above) {  // if the snapshot is too old, the host writes a newer one
     if (log_.snapshot().last.index > reply.snapshot_above) want_snapshot(envelope.from, *progress);
@@ -211,11 +224,11 @@ void Core::receive(const Envelope& envelope, const AppendReply& reply) {
   }
   progress->read_round = std::max(progress->read_round, reply.read_round);
   progress->acknowledged(reply.match);
-  progress->advance_round(log_.last().index, now_, options_.election_ticks);
+  progress->advance_round(log_.last().index, now_, patience_with(envelope.from));
   if (reply.rejection) {
     const LogIndex meet = log_.last_at_most(reply.rejection->hint).index;
     progress->rejected(reply.rejection->previous, meet);
-  } else {
+  } else if (!reply.overtakes) {
     progress->accepted(log_.first_index());
   }
   advance_commit();

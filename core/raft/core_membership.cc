@@ -69,12 +69,12 @@ bool Core::is_heard(const Member& member) const {
   if (role() != Role::kLeader) return false;
   if (same_member(member, options_.self)) return own_disk_moves();
   const Progress* progress = progress_of(member);
-  return progress && progress->heard_at && now_ - *progress->heard_at < options_.election_ticks;
+  return progress && progress->heard_at && now_ - *progress->heard_at < patience_with(member);
 }
 
 bool Core::is_silent(const Member& member) const {
   const auto* leader = std::get_if<Leader>(&role_);
-  return leader && now_ - leader->since >= options_.election_ticks && !is_heard(member);
+  return leader && now_ - leader->since >= patience_with(member) && !is_heard(member);
 }
 
 void Core::append_configuration(const Configuration& next) {
@@ -96,10 +96,9 @@ void Core::follow_configuration() {
   std::erase_if(followers, [&](const auto& follower) {
     return !log_.configuration().contains(follower.first);
   });
-  const Progress::Window window{options_.appends_in_flight, options_.append_bytes_in_flight};
   for (const Member& member : log_.configuration().members()) {
     if (member != options_.self) {
-      followers.try_emplace(member, Progress(log_.last().index.next(), window));
+      followers.try_emplace(member, Progress(log_.last().index.next(), window_for(member)));
     }
   }
 }

@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/raft/link.h"
 #include "core/raft/membership.h"
 #include "core/raft/messages.h"
 #include "core/raft/types.h"
@@ -99,8 +100,13 @@ struct ReportSpace {
   bool is_short = false;
 };
 
+// Replaces all that the core knows of the network. A server that is left out is not measured.
+struct ReportLinks {
+  Links links;
+};
+
 using Input = std::variant<Tick, Message, Propose, ChangeMembership, ReadIndex, Persisted,
                            SnapshotReceived, SnapshotSent, Compact, TransferLeadership, StepDown,
-                           AllowCampaign, ReportSpace, TicksLost, Inherit, DropState>;
+                           AllowCampaign, ReportSpace, TicksLost, Inherit, DropState, ReportLinks>;
 
 }  // namespace dogfs::raft

@@ -65,6 +65,22 @@ std::string describe(const Entry& entry) {
   return position + "[" + (configuration ? describe(*configuration) : "?") + "]";
 }
 
+std::optional<Message> overtaking_copy(const Message& message) {
+  if (const auto* request = std::get_if<AppendRequest>(&message.body);
+      request && request->entries.empty()) {
+    AppendRequest copy = *request;
+    copy.previous = {};  // every log holds this position
+    copy.overtakes = true;
+    return Message{message.envelope, std::move(copy)};
+  }
+  const auto* reply = std::get_if<AppendReply>(&message.body);
+  if (!reply) return std::nullopt;
+  AppendReply copy = *reply;
+  copy.rejection.reset();
+  copy.overtakes = true;
+  return Message{message.envelope, copy};
+}
+
 std::string describe(const Message& message) {
   const Envelope& envelope = message.envelope;
   return fmt::format("{}->{} t{} ", envelope.from.node, envelope.to.node, envelope.term) +

@@ -48,6 +48,11 @@ struct AppendRequest {
   std::vector<Entry> entries = {};  // consecutive from previous.index + 1
   LogIndex commit = {};             // the leader's; may lie beyond the entries
   ReadRound read_round = {};        // the newest leadership check; the reply echoes it
+  // Only in heartbeats: the leader's tick, which the reply echoes, and the round trip that the
+  // leader has measured to this follower, in ticks.
+  uint64_t sent_at = 0;
+  uint64_t round_trip = 0;
+  bool overtakes = false;  // see overtaking_copy()
 
   bool operator==(const AppendRequest&) const = default;
 };
@@ -71,6 +76,8 @@ struct AppendReply {
   bool short_of_space = false;  // the follower's disk is full; it lives on a reserve
   // Not 0: the follower has no state (DropState). It takes only a snapshot beyond this index.
   LogIndex snapshot_above = {};
+  uint64_t sent_at = 0;    // of the heartbeat that this answers; 0: of none
+  bool overtakes = false;  // this reply or its request; it does not say whether the logs meet
 
   bool operator==(const AppendReply&) const = default;
 };
@@ -98,6 +105,10 @@ struct SnapshotOffer {
 
   bool operator==(const SnapshotOffer&) const = default;
 };
+
+// Of a heartbeat or its reply: a copy that a host may send past the appends under way, without
+// causing any of them to be sent again. Nothing for other messages.
+std::optional<Message> overtaking_copy(const Message& message);
 
 // One line for people and golden scripts: "1->2 t3 append 4@2 +2 commit 4".
 std::string describe(const Message& message);

@@ -11,6 +11,7 @@
 #include <deque>
 #include <optional>
 
+#include "core/raft/patience.h"
 #include "core/raft/types.h"
 
 namespace dogfs::raft {
@@ -27,7 +28,9 @@ class Progress {
 
   State state() const { return state_; }
   LogIndex match() const { return match_; }
-  LogIndex next() const { return next_; }  // first index not sent yet
+  LogIndex next() const { return next_; }                      // first index not sent yet
+  LogIndex snapshot_index() const { return snapshot_index_; }  // of the last one offered
+  void set_window(Window window) { window_ = window; }
 
   bool may_append() const;
   // `last` is that of the entries sent, `bytes` their size.
@@ -57,6 +60,7 @@ class Progress {
   std::optional<uint64_t> heard_at = {};  // tick of the newest answer
   bool short_of_space = false;            // it said so last
   bool snapshot_answered = true;          // no SnapshotSent is awaited from the host
+  HeartbeatDelay delay;
 
  private:
   struct InFlight {

@@ -73,6 +73,16 @@ raft::SnapshotOffer draw_offer() {
            {{member(1), member(2), member(3)}, {member(5)}, {member(1), member(4)}}}};
 }
 
+TEST_CASE("a heartbeat and its reply keep their times on the wire") {
+  const raft::Envelope envelope = draw_offer().envelope;
+  const std::vector<Message> messages{
+      {envelope, raft::AppendRequest{.sent_at = 700, .round_trip = 25, .overtakes = true}},
+      {envelope, raft::AppendReply{.sent_at = 700, .overtakes = true}}};
+  const auto decoded = decode_raft_frame(encode_raft_frames(messages).at(0));
+  REQUIRE(decoded.has_value());
+  CHECK((*decoded == messages));
+}
+
 TEST_CASE("what is encoded is decoded the same, in the same order") {
   CHECK(rc::check([](uint64_t seed) {
     Random random(seed);

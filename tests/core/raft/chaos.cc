@@ -140,7 +140,10 @@ class Chaos {
       cluster_.take(position);
       return;
     }
-    if (random_.chance(repeat_, 100)) network.push_back(network[position]);
+    if (random_.chance(repeat_, 100)) {
+      const auto copy = network.size() % 2 == 0 ? overtaking_copy(network[position]) : std::nullopt;
+      network.push_back(copy.value_or(network[position]));
+    }
     cluster_.deliver(cluster_.take(position));
   }
 

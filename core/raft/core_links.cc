@@ -1,0 +1,104 @@
+// What follows from the network between the members: timeouts, and how much a leader sends at once
+// (README.md, "Timeouts" and "Narrow links"). No rule of safety depends on any of it.
+
+#include <algorithm>
+
+#include "core/raft/core.h"
+#include "core/raft/quorum.h"
+
+namespace dogfs::raft {
+namespace {
+
+// More heartbeats within one timeout would only fill a link that is already slow.
+constexpr uint64_t kHeartbeatsPerTimeoutFactor = 4;
+constexpr uint64_t kAppendsInFlightFactorMax = 16;
+
+}  // namespace
+
+void Core::on(ReportLinks& report) {
+  links_ = std::move(report.links);
+  if (role() != Role::kLeader) return;
+  for (auto& [member, progress] : leading().followers) progress.set_window(window_for(member));
+}
+
+Link Core::link_to(const Member& member) const {
+  const auto found = links_.find(member.node);
+  return found == links_.end() ? Link() : found->second;
+}
+
+Progress::Window Core::window_for(const Member& member) const {
+  const Link link = link_to(member);
+  return {options_.appends_in_flight * std::min(1 + link.distance, kAppendsInFlightFactorMax),
+          std::min(options_.append_bytes_in_flight, link.bytes_in_flight)};
+}
+
+// Heartbeats notice a growing queue sooner than the host does.
+uint64_t Core::round_trip_to(const Member& member, const Progress& progress) const {
+  return progress.delay.measured() ? progress.delay.ticks() : link_to(member).round_trip;
+}
+
+uint64_t Core::patience_with(const Member& member) const {
+  const Progress* progress = role() == Role::kLeader ? progress_of(member) : nullptr;
+  const uint64_t estimate = link_to(member).round_trip;
+  return patience_.ticks({progress ? round_trip_to(member, *progress) : estimate, estimate});
+}
+
+bool Core::is_heartbeat_due(const Member& member) const {
+  const uint64_t every =
+      patience_with(member) / (kHeartbeatsPerTimeoutFactor * options_.election_ticks);
+  return every <= 1 || now_ % every == 0;
+}
+
+uint64_t Core::election_ticks() const {
+  // A group that has just split off has no leader to wait for, so one of its voters begins early.
+  const std::vector<Member>& voters = configuration().voters;
+  const bool is_new = options_.votes_while_blank && role() == Role::kFollower && !last_leader_ &&
+                      !hard_state_.voted_for && log_.last() == log_.snapshot().last;
+  if (is_new && !voters.empty() && voters[options_.group.value % voters.size()] == options_.self)
+    return options_.election_ticks;
+  if (role() != Role::kFollower || !leader()) return patience_.ticks(round_trip_to_quorum());
+  const uint64_t estimate = link_to(leader()).round_trip;
+  return patience_.ticks({leader_round_trip_.value_or(estimate), estimate});
+}
+
+// An estimate may be far too high just after a partition. So a campaign begins with the distance,
+// or with the delay that the last leader measured. That leader is probably gone, and does not
+// count.
+Patience::RoundTrip Core::round_trip_to_quorum() const {
+  const auto likely = [this](const Link& link) {
+    return std::max(link.distance, std::min(link.round_trip, leader_round_trip_.value_or(0)));
+  };
+  Patience::RoundTrip farthest;
+  for (const Member& member : configuration().members()) {
+    if (!configuration().is_voter(member)) continue;
+    farthest.likely = std::max(farthest.likely, likely(link_to(member)));
+    farthest.longest = std::max(farthest.longest, link_to(member).round_trip);
+  }
+  const uint64_t nearer_by = quorum_value(configuration(), [&](const Member& voter) -> uint64_t {
+    if (voter == options_.self) return farthest.likely;
+    if (voter == last_leader_ || !links_.contains(voter.node)) return 0;
+    return farthest.likely - likely(link_to(voter));
+  });
+  return {farthest.likely - nearer_by, farthest.longest};
+}
+
+// The election timer counts as if the network were quick, so a new estimate applies at once.
+uint64_t Core::in_timer_units(uint64_t ticks) const {
+  return ticks * options_.election_ticks / election_ticks();
+}
+
+// A follower that is taking a snapshot needs the entries after it. Without them it would be sent
+// one snapshot after another.
+uint64_t Core::tail_behind(LogIndex snapshot) const {
+  uint64_t tail = options_.tail_entries;
+  if (role() != Role::kLeader) return tail;
+  for (const auto& [member, progress] : leading().followers) {
+    const LogIndex held = std::max(progress.match(), progress.snapshot_index());
+    if (!progress.snapshot_index() || held >= snapshot || !is_heard(member)) continue;
+    if (log_.term_at(held) && log_.bytes_between(held, snapshot) <= options_.uncommitted_bytes)
+      tail = std::max(tail, snapshot.value - held.value);
+  }
+  return tail;
+}
+
+}  // namespace dogfs::raft

@@ -1,0 +1,181 @@
+// Groups whose messages take time: timeouts, and what a leader sends at once.
+
+#include <algorithm>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "tests/core/raft/cluster.h"
+
+#include "tests/doctest.h"
+
+namespace dogfs::raft {
+namespace {
+
+// Three voters. Messages arrive in order, `one_way` ticks after they were sent.
+struct DelayedGroup {
+  explicit DelayedGroup(uint64_t seed, Options options = {})
+      : cluster(options, {.voters = 3}, seed) {}
+
+  void report(Link link) {
+    const Links links{{NodeId(1), link}, {NodeId(2), link}, {NodeId(3), link}};
+    for (const auto& [node, server] : cluster.servers()) cluster.step(node, ReportLinks{links});
+  }
+  void pass(uint64_t ticks) {
+    for (const uint64_t end = now + ticks; now < end;) {
+      ++now;
+      for (const auto& [node, server] : cluster.servers()) cluster.step(node, Tick{});
+      for (collect(); !stalled && !wire.empty() && wire.front().first <= now; collect()) {
+        cluster.deliver(std::move(wire.front().second));
+        wire.pop_front();
+      }
+    }
+    REQUIRE(cluster.oracle().violations().empty());
+  }
+  void collect() {
+    for (const auto& [node, server] : cluster.servers()) cluster.persist(node);
+    while (!cluster.network().empty()) {
+      const Message& message = wire.emplace_back(now + one_way, cluster.take(0)).second;
+      const auto* append = std::get_if<AppendRequest>(&message.body);
+      if (append == nullptr) continue;
+      entries_sent += append->entries.size();
+      longest_append = std::max(longest_append, append->entries.size());
+    }
+  }
+  void commit_entries(uint64_t count, size_t bytes) {
+    for (uint64_t id = 1; id <= count; ++id)
+      cluster.step(cluster.leader(),
+                   Propose{{{ProposalId(id), Buffer::take(std::string(bytes, 'x'))}}});
+    pass(20);
+  }
+  NodeId a_follower() const { return NodeId(cluster.leader().value % 3 + 1); }
+  uint64_t timeout() { return cluster.core(a_follower())->election_ticks(); }
+
+  Cluster cluster;
+  std::deque<std::pair<uint64_t, Message>> wire;
+  uint64_t now = 0;
+  uint64_t one_way = 0;
+  bool stalled = false;
+  size_t entries_sent = 0;
+  size_t longest_append = 0;
+};
+
+TEST_CASE("far voters elect a leader and keep it, also before they know their distance") {
+  for (uint64_t seed = 1; seed <= 6; ++seed) {
+    DelayedGroup group(seed);
+    group.one_way = 15;
+    group.report({.distance = seed % 2 * 30, .round_trip = 30});
+    group.pass(2000);
+    CHECK(group.cluster.leader());
+    CHECK_EQ(group.cluster.oracle().leaders(), 1);
+  }
+}
+
+TEST_CASE("a leader outlasts a queue that fills and loses packets before the host notices") {
+  DelayedGroup group(1);
+  group.pass(100);
+  for (; group.one_way < 25; ++group.one_way) group.pass(4);
+  group.stalled = true;
+  group.pass(60);
+  group.stalled = false;
+  group.pass(200);
+  CHECK(group.cluster.leader());
+  CHECK_EQ(group.cluster.oracle().leaders(), 1);
+  group.one_way = 0;
+  group.pass(1500);
+  CHECK_EQ(group.timeout(), Options().election_ticks);
+}
+
+TEST_CASE("repeated kills and a long partition do not slow the next failover") {
+  DelayedGroup group(1);
+  for (int kills = 0; kills < 8; ++kills) {
+    group.pass(60);
+    const NodeId killed = group.cluster.leader();
+    REQUIRE(killed);
+    CHECK_EQ(group.timeout(), Options().election_ticks);
+    group.cluster.crash(killed);
+    group.cluster.restart(killed);
+  }
+  group.pass(60);
+  group.stalled = true;
+  group.pass(1000);
+  group.stalled = false;
+  group.pass(60);
+  REQUIRE(group.cluster.leader());
+  CHECK_EQ(group.timeout(), Options().election_ticks);
+}
+
+TEST_CASE("patience doubles after short terms, up to what the network explains, and decays") {
+  Patience patience(10);
+  const Patience::RoundTrip queued{.likely = 0, .longest = 30};
+  patience.begin_term(10);
+  patience.begin_term(20);
+  CHECK_EQ(patience.ticks(queued), 40);
+  CHECK_EQ(patience.ticks({}), 10);
+  CHECK_EQ(patience.ticks({UINT64_MAX, UINT64_MAX}), 500);
+  for (int tick = 0; tick < 1000; ++tick) patience.tick();
+  patience.begin_term(10);
+  CHECK_EQ(patience.ticks(queued), 10);
+}
+
+TEST_CASE("the answers that arrive together after a partition leave no delay behind") {
+  HeartbeatDelay delay;
+  delay.answered(1, 1);
+  for (uint64_t sent_at = 2; sent_at <= 300; ++sent_at) delay.answered(sent_at, 300);
+  delay.answered(301, 301);
+  delay.answered(7, 301);
+  delay.answered(999, 301);
+  CHECK_EQ(delay.ticks(), 0);
+}
+
+TEST_CASE("a longer election timeout does not lengthen a lease") {
+  Options options;
+  options.lease_drift_percent = 10;
+  DelayedGroup group(1, options);
+  group.one_way = 2;
+  group.report({.distance = 4, .round_trip = 4});
+  group.pass(300);
+  CHECK(group.timeout() >= 20);
+  CHECK_EQ(group.cluster.core(group.cluster.leader())->lease_ticks_left(), 8 - 4);
+}
+
+TEST_CASE("a far follower that lags gets each entry once, in batches that suit its link") {
+  DelayedGroup group(1);
+  group.pass(100);
+  const NodeId lagging = group.a_follower();
+  group.cluster.crash(lagging);
+  group.commit_entries(60, 10'000);
+  group.report({.append_bytes = 35'000, .bytes_in_flight = 70'000});
+  group.entries_sent = group.longest_append = 0;
+  group.one_way = 4;
+  group.cluster.restart(lagging);
+  while (group.entries_sent == 0 && group.now < 1000) group.pass(1);
+  CHECK_EQ(group.entries_sent, 9);
+  group.pass(200);
+  CHECK_EQ(group.cluster.core(lagging)->commit(), group.cluster.oracle().committed());
+  CHECK_EQ(group.entries_sent, 60);
+  CHECK_EQ(group.longest_append, 3);
+}
+
+TEST_CASE("a leader keeps the entries that follow a snapshot under way") {
+  Options options;
+  options.tail_entries = 1;
+  DelayedGroup group(1, options);
+  group.pass(100);
+  const NodeId lagging = group.a_follower();
+  group.cluster.crash(lagging);
+  group.commit_entries(5, 1);
+  group.cluster.compact(group.cluster.leader());
+  group.cluster.restart(lagging);
+  group.pass(5);
+  REQUIRE_EQ(group.cluster.offers().size(), 1);
+  group.commit_entries(5, 1);
+  group.cluster.compact(group.cluster.leader());
+  group.cluster.finish_offer(lagging, true);
+  group.pass(5);
+  CHECK(group.cluster.offers().empty());
+  CHECK_EQ(group.cluster.core(lagging)->commit(), group.cluster.oracle().committed());
+}
+
+}  // namespace
+}  // namespace dogfs::raft
