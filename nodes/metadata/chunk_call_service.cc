@@ -47,6 +47,7 @@ GroupShare share_of_group(GroupReplica& replica, const proto::HeartbeatRequest& 
   part.set_repair_trouble(whole.repair_trouble());
   *part.mutable_latest_blocks() = whole.latest_blocks();
   *part.mutable_rewrites() = whole.rewrites();
+  *part.mutable_working_on() = whole.working_on();
   for (const uint64_t block : whole.unsalvageable())
     if (group_owns(replica, block)) part.add_unsalvageable(block);
   for (const proto::DeletedShard& shard : whole.deleted())
@@ -71,7 +72,7 @@ Task<> answer_share(GroupShare& share, ChunkWork::Work work, size_t& left, Event
   if (--left == 0) all_done.set();
 }
 
-Task<> await_shares(Event& all_done) { co_await all_done.wait_for(kSharesLimit); }
+Task<> await_shares(Event& all_done, Duration limit) { co_await all_done.wait_for(limit); }
 
 }  // namespace
 
@@ -147,8 +148,10 @@ Result<void> ChunkCallService::check_caller(const rpc::Peer& peer,
                                             const proto::ChunkCall& request) const {
   const NodeId node(request.node());
   TRY_VOID(trust_.check_sender(peer, node));
+  const Duration holds_for =
+      groups_.root().group.host().stretched(kBriefingHoldsFor, round_trips::kCommit);
   // With an older trust state this server may not know of a revocation yet.
-  if (briefing_->tenure() == 0 || env_.now() - briefed_at_ > kBriefingHoldsFor ||
+  if (briefing_->tenure() == 0 || env_.now() - briefed_at_ > holds_for ||
       trust_.state().version < briefing_->trust_version())
     return fail(Code::kUnavailable, "this server has no news from the metadata leader; try again");
   const placement::Node* known = groups_.root().group.state().cluster_map().find(node);
@@ -188,7 +191,8 @@ Task<Result<rpc::Reply>> ChunkCallService::exchange_work(proto::HeartbeatRequest
   if (left > 0)
     co_await nursery(env_, [&](Nursery& answers) {
       for (GroupShare& share : shares) answers.spawn(answer_share(share, work, left, all_done));
-      return await_shares(all_done);
+      return await_shares(
+          all_done, groups_.root().group.host().stretched(kSharesLimit, round_trips::kCommit));
     });
   const NodeId node(request.node());
   proto::HeartbeatReply reply;

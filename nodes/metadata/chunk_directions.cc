@@ -44,7 +44,8 @@ void ChunkDirections::refresh() {
   trusted_ = trusted;
   directory_.learn(root_.group.state().tables().group().slots);
   std::erase_if(servers_, [this](const auto& server) {
-    return env_.now() - server.second.heard > kSummaryHoldsFor;
+    return env_.now() - server.second.heard >
+           root_.group.host().stretched(kSummaryHoldsFor, round_trips::kGroupCall);
   });
 }
 

@@ -191,7 +191,8 @@ Survival GroupBalancer::survival(const std::vector<raft::Member>& servers) const
 Task<Result<void>> GroupBalancer::move(GroupMove move, const GroupLayout* planned_from) {
   const GroupId group = move.group;
   while (env_.now() < moving_until_[group]) co_await env_.sleep(kLookForTurnToMove);
-  const Instant until = moving_until_[group] = env_.now() + 2 * kGroupChangeLimit;
+  const Duration limit = root_.group.host().stretched(kGroupChangeLimit, round_trips::kGroupCall);
+  const Instant until = moving_until_[group] = env_.now() + 2 * limit;
   Result<void> done;
   if (planned_from != nullptr)
     done = co_await check_voters(group, find_group(*planned_from, group.value)->voters);
@@ -325,7 +326,8 @@ Task<Result<void>> GroupBalancer::split_as_asked(Request request, Reply& reply) 
     reply.add_plan(
         "from then on clients of earlier releases are refused; groups never merge again");
   if (request.dry_run()) co_return Result<void>();
-  splits_until_ = env_.now() + 2 * kGroupChangeLimit + kUntilNextSplit;
+  const Duration limit = root_.group.host().stretched(kGroupChangeLimit, round_trips::kGroupCall);
+  splits_until_ = env_.now() + 2 * limit + kUntilNextSplit;
   const auto done = co_await split(*at);
   if (done) splits_until_ = env_.now() + kUntilNextSplit;
   co_return done;

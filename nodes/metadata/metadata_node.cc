@@ -68,13 +68,13 @@ struct MetadataNode::Parts {
         service(options.raft.cluster,
                 {env, group, raft->peers(), root.liveness, slow, root.deletion, exports,
                  root.repair, root.reports, root.chunk_work, directions, root.coordinator, others,
-                 root.unreadable_files, root.rollback, trust, memory, key_watch}),
+                 root.unreadable_files, root.rollback, trust, memory, key_watch, root_keys}),
         group_service(env, group, raft->peers(), raft->client(), raft->starts(), key_watch),
         server_service(env, group, raft->peers(), root.liveness, root.reports, root.repair,
                        root.rollback, trust, others),
         revocation_cost({env, group, raft->client(), root.liveness, others, server_service}),
         security(env, group, raft->peers(), trust, enrolment, revocation_cost),
-        greetings(env, *raft, self),
+        greetings(env, *raft, self, seeds),
         admission(env, *raft, state.machine(), std::move(self), std::move(seeds), std::move(known)),
         server(env, raft->identity(), {}, {.refused_for_overload = options.refused_for_overload}) {
     raft->peers().set_directory([&state](NodeId node) -> std::string_view {

@@ -303,6 +303,7 @@ OtherGroups::Parts OtherGroups::take_parts(proto::HeartbeatRequest& request) con
     *part.mutable_unsalvageable() = request.unsalvageable();
     *part.mutable_latest_blocks() = request.latest_blocks();
     *part.mutable_rewrites() = request.rewrites();
+    *part.mutable_working_on() = request.working_on();
   }
   return parts;
 }

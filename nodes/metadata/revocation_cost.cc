@@ -6,6 +6,7 @@
 #include "core/base/words.h"
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/leader/liveness.h"
 #include "nodes/metadata/other_groups.h"
 #include "nodes/metadata/server_service.h"
@@ -13,7 +14,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kVoterProbeLimit = 750ms;
+constexpr Duration kVoterProbeLimit = waits::kSearch + waits::kGlance;
 
 // Such a server may still answer, since it need not have heard of its revocation.
 std::set<NodeId> nodes_without_valid_key(const trust::State& state) {

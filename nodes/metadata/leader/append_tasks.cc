@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "core/namespace/store/tables.h"
 #include "core/placement/placement.h"
 #include "core/placement/room.h"
 #include "core/repair/need.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -24,8 +26,8 @@ constexpr Duration kMoveOnAfter =
     2s;  // open with a slow replica; its writer may have had no choice
 constexpr Duration kUnusedAfter = 1min;  // open, and its primary never asked
 constexpr Duration kOpenAfter = 1h;      // its primary should have sealed it, idle
-constexpr Duration kSealAgainAfter = 10s;
-constexpr Duration kConvertAgainAfter = 30s;
+constexpr Duration kSealAgainAfter = waits::kOperation;
+constexpr Duration kConvertAgainAfter = waits::kShardWork;
 constexpr size_t kTasksPerServer = 8;  // at a time
 
 AppendTaskKind kind_of(const AppendBlock& block) {
@@ -247,6 +249,26 @@ NodeId AppendTasks::chosen(const AppendBlock& block, NodeId before) const {
 NodeState AppendTasks::state_of(NodeId node) const {
   const placement::Node* known = group_.state().cluster_map().find(node);
   return known == nullptr ? NodeState::kGone : known->state;
+}
+
+// The server may have its task from an earlier leader, or from its own seal. A seal moves few
+// bytes and writers wait for it, so its time is not extended.
+void AppendTasks::working_on(NodeId node, const std::set<BlockId>& blocks) {
+  if (!in_term()) return;
+  for (const BlockId block : blocks) {
+    const auto known = watched_.find(block);
+    if (known == watched_.end() || known->second.state != LocatedState::kSealed) continue;
+    Watched& watched = known->second;
+    const Instant renewed = env_.now() - kConvertAgainAfter + waits::kOperation;
+    if (watched.given_to == node) {
+      watched.given_at = std::max(watched.given_at, renewed);
+    } else if (!watched.taken) {
+      release(block, std::exchange(watched.given_to, node));
+      watched.given_at = renewed;
+      watched.taken = true;
+      changed_.insert(block);
+    }
+  }
 }
 
 std::vector<AppendTask> AppendTasks::take(NodeId node) {

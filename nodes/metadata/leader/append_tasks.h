@@ -55,6 +55,8 @@ class AppendTasks final : public LeaderLoopWith<AppendTasksTerm>, private RowFol
 
   // The tasks that were found for this chunk server since it last asked. Only the leader has any.
   std::vector<metadata::AppendTask> take(NodeId node);
+  // A chunk server names its unfinished blocks. Their conversions go to no other server meanwhile.
+  void working_on(NodeId node, const std::set<BlockId>& blocks);
   bool has_work() const { return !at_work_.empty(); }
   bool has_work_for(NodeId node) const { return at_work_.contains(node); }
 

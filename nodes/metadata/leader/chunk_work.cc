@@ -34,6 +34,16 @@ Testimony testimony_of(const proto::HeartbeatRequest& request) {
   return testimony;
 }
 
+// A server whose disks may hang keeps no task beyond its time.
+std::set<BlockId> blocks_in_progress(const proto::HeartbeatRequest& request,
+                                     const placement::ClusterMap& map) {
+  std::set<BlockId> blocks;
+  const placement::Node* worker = map.find(NodeId(request.node()));
+  if (worker == nullptr || worker->slow == placement::Slowness::kDisks) return blocks;
+  for (const uint64_t block : request.working_on()) blocks.emplace(block);
+  return blocks;
+}
+
 // Cuts the page down to these slots. Returns the block id at which the page now ends, or 0 if its
 // end is unchanged.
 uint64_t cut_to_slots(proto::ShardReportRequest& page, metadata::SlotRange slots) {
@@ -65,6 +75,9 @@ void ChunkWork::note(const proto::HeartbeatRequest& request) {
 Task<> ChunkWork::answer(proto::HeartbeatRequest request, proto::HeartbeatReply& reply, Work work) {
   const NodeId node(request.node());
   parts_.rollback.heard_heartbeat(node, request.report_due());
+  const auto in_progress = blocks_in_progress(request, parts_.group.state().cluster_map());
+  parts_.repair.working_on(node, in_progress);
+  parts_.append_tasks.working_on(node, in_progress);
   if (!request.repair_trouble().empty()) parts_.repair.failed(node, request.repair_trouble());
   for (const uint64_t block : request.unsalvageable()) parts_.repair.unsalvageable(BlockId(block));
   if (request.deleted_size() > 0 && co_await record_deleted({node, proto::deleted_shards(request)}))

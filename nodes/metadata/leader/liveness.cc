@@ -23,7 +23,7 @@ Task<> Liveness::turn(Term) {
 
 Task<bool> Liveness::answers(NodeId node) {
   const Instant asked = env_.now();
-  const Instant until = asked + kHeartbeatWithin + delay_;
+  const Instant until = asked + kHeartbeatWithin + delay_ + allowance(node);
   while (env_.now() < until) {
     co_await env_.sleep(kLookEvery);
     const auto heard = last_heard_.find(node);
@@ -44,6 +44,15 @@ Task<> Liveness::propose_state(NodeId id) {
     env_.log().debug("state of node {}: {}", id, done.error());
 }
 
+// A server that has not found this leader yet may be as far away as the other metadata servers.
+Duration Liveness::allowance(NodeId node) const {
+  const auto known = round_trips_.find(node);
+  if (known == round_trips_.end()) return group_.host().stretched({}, round_trips::kGroupCall);
+  // A heartbeat may wait for a read barrier and a commit, and the next one follows its answer.
+  return round_trips::kCommit * std::min(known->second, waits::kAnswer) +
+         group_.host().stretched({}, 2);
+}
+
 Duration Liveness::silence(NodeId node) const {
   const auto heard = last_heard_.find(node);
   return env_.now() - (heard == last_heard_.end() ? elected_ : heard->second);
@@ -52,7 +61,7 @@ Duration Liveness::silence(NodeId node) const {
 std::optional<metadata::SetNodeState> Liveness::judge(const placement::Node& node) {
   if (node.kind != placement::NodeKind::kChunk) return std::nullopt;  // Raft watches its own
   if (node.state == NodeState::kGone || node.state == NodeState::kDraining) return std::nullopt;
-  const Duration silent = silence(node.id);
+  const Duration silent = silence(node.id) - allowance(node.id);
   NodeState state = NodeState::kLive;
   if (silent >= options_.suspect_after) state = NodeState::kSuspect;
   if (silent >= options_.dead_after) state = NodeState::kDead;

@@ -21,6 +21,7 @@ struct LivenessOptions {
 class LivenessTerm {
  protected:
   std::map<NodeId, Instant> last_heard_;  // since the election
+  std::map<NodeId, Duration> round_trips_;
   std::optional<Instant> last_look_;
 };
 
@@ -31,14 +32,18 @@ class Liveness final : public LeaderLoopWith<LivenessTerm> {
 
   // A heartbeat or registration of this node arrived.
   void heard(NodeId node, Duration ago = {}) { last_heard_[node] = env_.now() - ago; }
+  // As the node has measured it to this leader.
+  void note_round_trip(NodeId node, Duration time) { round_trips_[node] = time; }
   // Silent for so long, whatever the cluster map says of it.
-  bool dead(NodeId node) const { return silence(node) >= options_.dead_after; }
+  bool dead(NodeId node) const { return silence(node) >= options_.dead_after + allowance(node); }
   // For longer than a server that runs.
-  bool silent(NodeId node) const { return silence(node) >= options_.suspect_after; }
+  bool silent(NodeId node) const {
+    return silence(node) >= options_.suspect_after + allowance(node);
+  }
   // Since its last heartbeat, or since the election.
   Duration silence(NodeId node) const;
   Duration until_dead(NodeId node) const {
-    return std::max(options_.dead_after - silence(node), Duration());
+    return std::max(options_.dead_after + allowance(node) - silence(node), Duration());
   }
   // Waits for a heartbeat of this node, as long as one may take.
   Task<bool> answers(NodeId node);
@@ -52,6 +57,8 @@ class Liveness final : public LeaderLoopWith<LivenessTerm> {
   Task<> begin_term() override;
   Task<> turn(Term term) override;
   Duration pause() const override { return kLookEvery; }
+  // How much later a heartbeat may come over slow links.
+  Duration allowance(NodeId node) const;
   Task<> propose_state(NodeId id);
   std::optional<metadata::SetNodeState> judge(const placement::Node& node);
 

@@ -293,6 +293,12 @@ void Repair::unsalvageable(BlockId block) {
   shards_changed();
 }
 
+void Repair::working_on(NodeId node, const std::set<BlockId>& blocks) {
+  if (!at_work_.contains(node)) return;
+  for (auto& [block, given] : given_)
+    if (given.task.shards.front().node == node) given.in_progress = blocks.contains(block);
+}
+
 void Repair::failed(NodeId node, std::string_view trouble) {
   if (const auto* worker = group_.state().cluster_map().find(node))
     trouble_ = fmt::format("{}: {}", worker->name, trouble.substr(0, kTroubleBytesMax));
@@ -357,6 +363,7 @@ bool Repair::is_abandoned(BlockId block, const Given& given) const {
   const auto* worker = group_.state().cluster_map().find(given.task.shards.front().node);
   // The log takes no shards for such a server.
   if (worker == nullptr || worker->state > placement::NodeState::kSuspect) return true;
+  if (given.in_progress) return false;  // the worker gives up when its bytes stop
   const Backoff patience(options_.again_after, kRepairPatienceFactorMax * options_.again_after);
   return env_.now() - given.at >= patience.after(attempts(block));
 }

@@ -56,6 +56,7 @@ class RepairTerm {
     size_t weight = 0;   // its share of the worker's capacity
     bool moves = false;  // the block lacks no shard, and is only moved
     bool taken = false;
+    bool in_progress = false;  // by the worker's last heartbeat
     bool row_changed = false;  // since the last review
   };
   // A pass over all blocks.
@@ -112,6 +113,9 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   uint64_t bytes_per_second(NodeId node) const;
   // Shards were recorded as lost, or as found.
   void shards_changed() { ++shard_changes_; }
+  // A worker names all its unfinished blocks. They are not handed out again, however long they
+  // take.
+  void working_on(NodeId node, const std::set<BlockId>& blocks);
   // A worker says why its last repair failed.
   void failed(NodeId node, std::string_view trouble);
   // A worker found a stripe of this block with too few sound cells.

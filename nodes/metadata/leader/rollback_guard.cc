@@ -126,7 +126,8 @@ bool RollbackGuard::log_has(raft::LogPosition position) const {
 
 void RollbackGuard::heard_heartbeat(NodeId node, bool report_due) {
   const Instant first = first_heard_.try_emplace(node, env_.now()).first->second;
-  if (!report_due || env_.now() - first >= kReportAwaited) heard_out_.insert(node);
+  const Duration awaited = group_.host().stretched(kReportAwaited, round_trips::kGroupCall);
+  if (!report_due || env_.now() - first >= awaited) heard_out_.insert(node);
 }
 
 bool RollbackGuard::has_heard_all(placement::NodeState up_to) const {
@@ -155,7 +156,8 @@ bool RollbackGuard::trusted() const {
   // After a loss of power all chunk servers count as silent, and return within moments.
   return has_heard_all(placement::NodeState::kLive) &&
          std::ranges::any_of(first_heard_, [this](const auto& heard) {
-           return env_.now() - heard.second >= kSilentAwaited;
+           return env_.now() - heard.second >=
+                  group_.host().stretched(kSilentAwaited, round_trips::kGroupCall);
          });
 }
 

@@ -1,7 +1,10 @@
 #include "nodes/metadata/membership/greetings.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "core/base/mutation.h"
+#include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
@@ -57,9 +60,15 @@ Task<> Greetings::run() {
   for (;;) {
     co_await env_.sleep(kGreetEvery);
     if (!raft_.host().started()) continue;
+    if (core().leader() && core().log().term_at(core().commit()) == core().term())
+      raft_.peers().settle_claims(core().configuration());
+    std::set<Address> elsewhere = std::exchange(hearsay_, {});
+    elsewhere.insert(seeds_.begin(), seeds_.end());
+    // Mutant M6609: a member without a leader greets only the addresses that the members had.
+    if (core().leader() || MUTANT("M6609")) elsewhere.clear();
     auto members = others();
     std::erase_if(members, [&](const raft::Member& member) { return !is_due(member); });
-    if (!members.empty()) co_await greet(std::move(members));
+    if (!members.empty()) co_await greet(std::move(members), std::move(elsewhere));
   }
 }
 
@@ -68,18 +77,17 @@ bool Greetings::is_due(const raft::Member& member) const {
   return core().role() == raft::Role::kLeader && !core().is_heard(member);
 }
 
-Task<> Greetings::greet(std::vector<raft::Member> members) {
-  co_await nursery(env_,
-                   [&](Nursery& children) { return greet_all(children, std::move(members)); });
+Task<> Greetings::greet(std::vector<raft::Member> members, std::set<Address> elsewhere) {
+  for (const auto& member : members) elsewhere.insert(raft_.peers().address(member.node));
+  co_await nursery(env_, [&](Nursery& children) {
+    for (const Address& address : elsewhere)
+      if (!address.host.empty() && address != self_.address) children.spawn(greet_at(address));
+    return children.join();
+  });
   StartBook& book = raft_.starts();
   if (book.own() == StartBook::Own::kBegun && !told_.empty())
     if (const auto noted = co_await book.note(StartBook::Own::kTold); !noted)
       env_.log().warning("the start is not written down as told: {}", noted.error());
-}
-
-Task<> Greetings::greet_all(Nursery& children, std::vector<raft::Member> members) {
-  for (const auto& member : members) children.spawn(greet_one(member));
-  co_await children.join();
 }
 
 proto::JoinGroupRequest Greetings::greeting() const {
@@ -107,17 +115,27 @@ proto::JoinGroupRequest Greetings::greeting() const {
   return request;
 }
 
-Task<> Greetings::greet_one(raft::Member member) {
-  const Address address = raft_.peers().address(member.node);
-  if (address.host.empty()) co_return;
-  auto answer = co_await raft_.client().call<proto::MetadataReply>(address, rpc::Method::kJoinGroup,
-                                                                   greeting(), kGreetLimit);
+Task<> Greetings::greet_at(Address address) {
+  // One slow name must not hold up the whole round. Its look-up goes on for the next round.
+  const Duration round = raft_.host().stretched(waits::kDiskAnswer, round_trips::kGroupCall);
+  auto answer = co_await within(env_, round,
+                                raft_.client().call<proto::MetadataReply>(
+                                    address, rpc::Method::kJoinGroup, greeting(), kGreetLimit));
   if (!answer && !has_answered(answer.error().code)) co_return;
   proto::JoinGroupReply reply;
   const bool read =
       answer && !answer->message.has_redirect() && reply.ParseFromString(answer->message.body());
-  if (read && reply.outdated()) co_return co_await take_for_a_copy(member);
-  told_.insert(member);
+  // Members may have swapped their addresses, so the handshake says who has answered.
+  const auto there = raft_.client().peer(address);
+  for (const raft::Member& member : others()) {
+    if (!there || there->identity.node != member.node) continue;
+    if (read && reply.outdated()) co_return co_await take_for_a_copy(member);
+    told_.insert(member);
+  }
+  for (const auto& row : reply.members())
+    if (auto named = Address::parse(row.address());
+        named && hearsay_.size() < limits::kGroupMembersMax)
+      hearsay_.insert(*std::move(named));
 }
 
 Task<> Greetings::take_for_a_copy(raft::Member told_by) {

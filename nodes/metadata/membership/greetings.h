@@ -4,7 +4,8 @@
 // of a later start, or leads and knows that the sender held more of the log. The directory is then
 // a restored copy, and takes no part in the group. Silent members are greeted repeatedly, and so
 // are all members while there is no leader. In this way a member that lost its directory, and with
-// it the configuration, learns where its group is (entrance.h).
+// it the configuration, learns where its group is (entrance.h). A member without a leader also
+// greets its --join addresses, and those that the answers name: all members may have moved.
 //
 // Owned by the metadata node, which sets before_taking_part() as its RaftServer's gate; one thread.
 
@@ -34,8 +35,8 @@ void put(const raft::Member& member, const SelfDescription& self, proto::GroupMe
 
 class Greetings {
  public:
-  Greetings(Env& env, RaftServer& raft, SelfDescription self)
-      : env_(env), raft_(raft), self_(std::move(self)) {}
+  Greetings(Env& env, RaftServer& raft, SelfDescription self, std::vector<Address> seeds)
+      : env_(env), raft_(raft), self_(std::move(self)), seeds_(std::move(seeds)) {}
 
   // Returns when enough members have heard of this start, or after a second. Never returns if the
   // directory is a restored copy.
@@ -47,15 +48,17 @@ class Greetings {
   const raft::Core& core() const { return raft_.host().core(); }
   bool is_due(const raft::Member& member) const;
   std::vector<raft::Member> others() const;
-  Task<> greet(std::vector<raft::Member> members);
-  Task<> greet_all(Nursery& children, std::vector<raft::Member> members);
-  Task<> greet_one(raft::Member member);
+  // `elsewhere`: addresses at which any member may answer.
+  Task<> greet(std::vector<raft::Member> members, std::set<Address> elsewhere = {});
+  Task<> greet_at(Address address);
   Task<> take_for_a_copy(raft::Member told_by);
   proto::JoinGroupRequest greeting() const;
 
   Env& env_;
   RaftServer& raft_;
   const SelfDescription self_;
+  const std::vector<Address> seeds_;
+  std::set<Address> hearsay_;    // the members' addresses, by the last round of answers
   std::set<raft::Member> told_;  // the members that have heard of this start
 };
 

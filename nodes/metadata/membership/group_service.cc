@@ -37,6 +37,15 @@ Result<void> check_named(const raft::Member& member) {
               member);
 }
 
+void list_members(const raft::Core& core, const RaftPeers& peers, proto::JoinGroupReply& reply) {
+  for (const auto& member : core.configuration().members()) {
+    auto& row = *reply.add_members();
+    row.set_node(member.node.value);
+    row.set_store(member.store.value);
+    row.set_address(peers.address(member.node).to_string());
+  }
+}
+
 std::optional<KeyHolder> newcomer_in(const proto::ChangeGroupRequest& request) {
   if (!request.has_add()) return std::nullopt;
   const proto::GroupMember& row = request.add();
@@ -111,16 +120,13 @@ Task<Result<rpc::Reply>> GroupService::join(rpc::Call call) {
 rpc::Reply GroupService::members(StoreId in_its_place) const {
   proto::JoinGroupReply reply;
   reply.set_in_its_place(in_its_place.value);
-  for (const auto& other : core().configuration().members()) {
-    auto& row = *reply.add_members();
-    row.set_node(other.node.value);
-    row.set_store(other.store.value);
-    row.set_address(peers_.address(other.node).to_string());
-  }
+  list_members(core(), peers_, reply);
   return answer(group_.host().applied(), reply);
 }
 
 Task<Result<rpc::Reply>> GroupService::greet(raft::Member member, proto::JoinGroupRequest request) {
+  if (member.node == core().self().node)
+    co_return fail(Code::kUnavailable, "node {} has greeted its own address", member.node);
   learn_addresses(request);
   if (core().configuration().empty())
     co_return fail(Code::kUnavailable, "this server is empty and waits to be admitted itself");
@@ -129,6 +135,10 @@ Task<Result<rpc::Reply>> GroupService::greet(raft::Member member, proto::JoinGro
   CO_TRY(newest, co_await starts_.hear(member, {told.number(), told.life()}, std::move(earlier)));
   proto::JoinGroupReply reply;
   reply.set_outdated(!newest || has_lost(member, told));
+  if (auto address = Address::parse(request.self().address());
+      address && !reply.outdated() && core().configuration().contains(member))
+    peers_.note_claim(member, *std::move(address));
+  list_members(core(), peers_, reply);
   co_return answer(group_.host().applied(), reply);
 }
 
@@ -414,12 +424,13 @@ Task<Result<rpc::Reply>> GroupService::transfer(rpc::Call call) {
   if (request.dry_run() || *heir == core().self()) co_return answer(group_.host().applied(), reply);
   const raft::Member member = *heir;
   group_.host().transfer_leadership(member);
-  const Instant end = env_.now() + kTransferLimit;
+  const Duration limit = group_.host().stretched(kTransferLimit, round_trips::kGroupCall);
+  const Instant end = env_.now() + limit;
   while (group_.leading() && env_.now() < end)
     co_await group_.host().role_changed().wait_for(end - env_.now());
   if (group_.leading())
     co_return fail(Code::kUnavailable, "{} did not take over within {} ms; {} leads on",
-                   name(member), to_ms(kTransferLimit), name(core().self()));
+                   name(member), to_ms(limit), name(core().self()));
   while (!core().leader() && env_.now() < end)
     co_await group_.host().role_changed().wait_for(end - env_.now());
   if (core().leader() != member)

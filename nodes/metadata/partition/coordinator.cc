@@ -238,8 +238,11 @@ Task<> Coordinator::unlock(GroupId group, TransactionId transaction) {
 // Conflicting transactions both give up, and a random backoff lets one of them retry first. Returns
 // false when the time for retries is over.
 Task<bool> Coordinator::pause(Instant begun, int tries) {
-  if (env_.now() - begun > kConflictsPatience) co_return false;
-  const auto most = static_cast<uint64_t>(Backoff(2ms, 128ms).after(tries).count());
+  if (env_.now() - begun > group_.host().stretched(kConflictsPatience, round_trips::kTransaction))
+    co_return false;
+  const Backoff backoff(group_.host().stretched(2ms, 1),
+                        group_.host().stretched(128ms, round_trips::kCommit));
+  const auto most = static_cast<uint64_t>(backoff.after(tries).count());
   co_await env_.sleep(Duration(env_.random().below(most)));
   co_return true;
 }
@@ -322,7 +325,9 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
     CO_TRY(committed, co_await try_command(plan, decision, tried_at));
     if (committed) co_return *std::move(committed);
     place.join(plan.wants);
-    if (!co_await pause(begun, tries) || !co_await place.wait_for_turn(begun + kConflictsPatience))
+    const Instant end =
+        begun + group_.host().stretched(kConflictsPatience, round_trips::kTransaction);
+    if (!co_await pause(begun, tries) || !co_await place.wait_for_turn(end))
       co_return fail(directory_.locked_out(group_.state().tables()));
   }
 }

@@ -2,6 +2,7 @@
 
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/raft/leader_replies.h"
 #include "nodes/transport/lost_group.h"
 
@@ -12,9 +13,10 @@ GroupDirectory::GroupDirectory(Env& env, MetadataGroup& root, RaftPeers& peers, 
     : env_(env),
       root_(root),
       peers_(peers),
-      calls_(env, client, {.servers = {std::move(self)}, .attempt_limit = 500ms, .relays = [this] {
-                             return servers();
-                           }}) {
+      calls_(env, client,
+             {.servers = {std::move(self)}, .attempt_limit = waits::kSearch, .relays = [this] {
+                return servers();
+              }}) {
   known(kRootGroup);
 }
 
@@ -72,11 +74,13 @@ std::vector<GroupId> GroupDirectory::groups_meeting(metadata::SlotRange slots) c
 
 bool GroupDirectory::available(GroupId group) const {
   const auto& heard = groups_.at(group).heard;
-  return heard && env_.now() - *heard < kSilenceMax;
+  return heard &&
+         env_.now() - *heard < root_.host().stretched(kSilenceMax, round_trips::kGroupCall);
 }
 
 bool GroupDirectory::may_be_starting(GroupId group) const {
-  return env_.now() - groups_.at(group).awaited_since < kSilenceMax;
+  return env_.now() - groups_.at(group).awaited_since <
+         root_.host().stretched(kSilenceMax, round_trips::kElection);
 }
 
 Result<void> GroupDirectory::check_not_missed(GroupId group) const {
@@ -126,13 +130,15 @@ rpc::Reply GroupDirectory::reply_with_groups(LogIndex index, std::string_view bo
 Task<Result<Buffer>> GroupDirectory::ask(GroupId group, proto::GroupRequest request,
                                          Duration limit) {
   request.set_group(group.value);
+  calls_.set_attempt_limit(root_.host().stretched(waits::kSearch, round_trips::kCommit));
+  limit = root_.host().stretched(limit, round_trips::kGroupCall);
   auto answer = co_await calls_.ask(rpc::Method::kCallGroup, rpc::serialize(request), limit, group);
   if (!answer) co_return fail(std::move(answer).error());
   co_return std::move(answer->body);
 }
 
 Duration GroupDirectory::patience_with(GroupId group) const {
-  return is_missed(group) ? 300ms : 1200ms;
+  return is_missed(group) ? waits::kGlance : waits::kParticipant;
 }
 
 Error GroupDirectory::unanswered(GroupId group, const Error& cause) const {

@@ -10,6 +10,7 @@
 
 #include "core/namespace/api/slots.h"
 #include "core/rpc/server.h"
+#include "core/rpc/waits.h"
 #include "nodes/metadata/raft/raft_peers.h"
 #include "nodes/metadata/state/metadata_group.h"
 #include "nodes/transport/metadata_calls.h"
@@ -26,7 +27,7 @@ class ReadServer;
 class GroupDirectory {
  public:
   // A group that has not been heard for so long counts as not available.
-  static constexpr Duration kSilenceMax = std::chrono::seconds(2);
+  static constexpr Duration kSilenceMax = waits::kAnswer;
 
   // `self`: the address of this server, at which each search for a leader begins.
   GroupDirectory(Env& env, MetadataGroup& root, RaftPeers& peers, rpc::Client& client,
@@ -65,7 +66,7 @@ class GroupDirectory {
   // As leader_reply(), with the ids of all groups.
   rpc::Reply reply_with_groups(LogIndex index, std::string_view body) const;
 
-  // Errors as of MetadataCalls::ask; they name the group.
+  // Errors as of MetadataCalls::ask; they name the group. Slow links stretch `limit`.
   Task<Result<Buffer>> ask(GroupId group, proto::GroupRequest request, Duration limit);
   // The limit for a call on behalf of a client. It is short for a missed group, so that the client
   // learns which group it is before it times out.

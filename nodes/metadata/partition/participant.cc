@@ -100,7 +100,8 @@ Task<Result<std::optional<metadata::ReadSet>>> Participant::lock(LockRequest req
 }
 
 Task<Result<void>> Participant::take_step(metadata::GroupStep step) {
-  for (const Instant end = env_.now() + kStepPatience; env_.now() < end;) {
+  const Duration patience = group_.host().stretched(kStepPatience, round_trips::kTransaction);
+  for (const Instant end = env_.now() + patience; env_.now() < end;) {
     CO_TRY(reply, co_await group_.propose(metadata::as_operation(step)));
     if (!std::holds_alternative<metadata::Unfinished>(reply)) co_return Result<void>();
     const MetadataGroup::Waiter waiter(group_);

@@ -61,7 +61,8 @@ void ReadAttempts::release() {
 }
 
 Task<Result<void>> ReadAttempts::repeat(std::function<Task<Result<bool>>()> attempt) {
-  for (const Instant end = parts_.env.now() + kReadPatience;;) {
+  const Duration patience = parts_.group.host().stretched(kReadPatience, round_trips::kTransaction);
+  for (const Instant end = parts_.env.now() + patience;;) {
     begin();
     CO_TRY(done, co_await attempt());
     if (done && !surveys()) co_return Result<void>();

@@ -150,6 +150,7 @@ Task<> HostedGroups::tick_loop() {
   for (;;) {
     co_await env_.sleep_until(root_->next_tick());
     const Instant now = env_.now();
+    parts_.peers.measure(root_->core().configuration());
     const RaftPeers::Bundle bundle(parts_.peers);
     for (const auto& [group, hosted] : groups_) hosted.host->tick(now);
   }
@@ -174,7 +175,8 @@ void HostedGroups::confirm_split(RaftHost& parent) {
     birth.awaited_since = env_.now();
   } else if (child != nullptr && child->core().commit() > birth.index) {
     parent.propose(parent.state().confirmation(), [](const Result<Committed>&) {});
-  } else if (env_.now() - birth.awaited_since > kNewGroupPatience) {
+  } else if (env_.now() - birth.awaited_since >
+             parent.stretched(kNewGroupPatience, round_trips::kElection)) {
     birth.awaited_since = env_.now();
     if (const auto successor = next_heard_voter(parent.core()))
       parent.transfer_leadership(*successor);

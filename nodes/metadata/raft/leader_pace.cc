@@ -25,6 +25,9 @@ constexpr int kPingsInTrainMax = 32;
 constexpr Duration kPingTrainLasts = 100ms;
 // A later ping counts only if it has waited for TCP's least retransmission timeout.
 constexpr Duration kRetransmittedPing = 200ms;
+// Of the ping that tests whether an heir could carry a leader's load.
+constexpr uint64_t kLoadedPingBytesMin = 8 * limits::kKiB;
+constexpr uint64_t kLoadedPingBytesMax = 32 * limits::kKiB;
 
 Duration from_microseconds(uint64_t count) {
   constexpr uint64_t kMost = kRaftProbeLimit / 1us;
@@ -104,7 +107,12 @@ Task<std::map<GroupId, LeaderPace::Heir>> LeaderPace::find_heirs(std::vector<Raf
   std::erase_if(hosts, std::not_fn(leads_at_rest));
   std::set<NodeId> peers;
   for (const RaftHost* host : hosts) add_heard_voters(*host, peers);
+  const Instant begun = env_.now();
+  const uint64_t moved_before = bytes_moved();
   const Survey own = co_await survey(peers);
+  const uint64_t bytes_per_ms =
+      (bytes_moved() - moved_before) / static_cast<uint64_t>(1 + to_ms(env_.now() - begun));
+  uint64_t load_bytes = 0;  // that this server moves during one commit
   std::erase_if(hosts, std::not_fn(leads_at_rest));
   // An heir may reach voters that this leader does not.
   for (const RaftHost* host : hosts)
@@ -118,6 +126,7 @@ Task<std::map<GroupId, LeaderPace::Heir>> LeaderPace::find_heirs(std::vector<Raf
     std::vector<NodeId> voters = voter_nodes(*host);
     const Duration time = commit_time(self(), voters, own.round_trips, own.syncs);
     if (!is_much_faster(commit_time(self(), voters, no_delay, best_syncs), time)) continue;
+    load_bytes = std::max(load_bytes, bytes_per_ms * static_cast<uint64_t>(to_ms(time)));
     std::erase_if(voters, [&](NodeId voter) {
       return !own.round_trips.contains(voter) || own.unfit.contains(voter) ||
              !is_much_faster(own.syncs.at(voter), time);
@@ -132,7 +141,7 @@ Task<std::map<GroupId, LeaderPace::Heir>> LeaderPace::find_heirs(std::vector<Raf
   std::map<NodeId, Survey> theirs;
   co_await nursery(env_, [&](Nursery& children) {
     for (const NodeId candidate : candidates)
-      children.spawn(ask_round_trips(candidate, peers, theirs));
+      children.spawn(ask_round_trips(candidate, peers, theirs, load_bytes));
     return children.join();
   });
 
@@ -251,13 +260,15 @@ Task<> LeaderPace::ping(NodeId peer, Survey& found) {
 }
 
 Task<> LeaderPace::ask_round_trips(NodeId server, std::set<NodeId> peers,
-                                   std::map<NodeId, Survey>& all) {
+                                   std::map<NodeId, Survey>& all, uint64_t load_bytes) {
   const Address address = raft_.peers().address(server);
   if (address.host.empty()) co_return;
   proto::RaftProbeRequest request;
   for (const NodeId peer : peers) request.add_peers(peer.value);
+  request.set_load_bytes(load_bytes);
   const auto reply = co_await raft_.client().call<proto::RaftProbeReply>(
-      address, rpc::Method::kRaftProbe, std::move(request), 2 * kRaftProbeLimit);
+      address, rpc::Method::kRaftProbe, std::move(request),
+      raft_.host().stretched(2 * kRaftProbeLimit, round_trips::kGroupCall));
   if (!reply) co_return;
   Survey& found = all[server];
   for (const proto::RaftRoundTrip& trip : reply->message.round_trips()) {
@@ -266,7 +277,28 @@ Task<> LeaderPace::ask_round_trips(NodeId server, std::set<NodeId> peers,
   }
 }
 
+// A leader's own traffic may fill its link, and would follow it to an heir whose link is no wider.
+Task<Duration> LeaderPace::time_to_carry(uint64_t bytes, ServerTimes round_trips) {
+  if (bytes < kLoadedPingBytesMin || round_trips.empty()) co_return Duration();
+  const auto nearest = std::ranges::min_element(round_trips, {}, &ServerTimes::value_type::second);
+  const uint64_t sample = std::min(bytes, kLoadedPingBytesMax);
+  const Instant sent = env_.now();
+  // A refusal takes the same time.
+  (void)co_await raft_.client().call(raft_.peers().address(nearest->first), rpc::Method::kRaftProbe,
+                                     Buffer(), kRaftProbeLimit,
+                                     Buffer::take(std::string(sample, '0')));
+  const Duration extra = std::max(env_.now() - sent - nearest->second, Duration());
+  co_return from_microseconds(in_microseconds(extra) * std::min<uint64_t>(bytes, limits::kGiB) /
+                              sample);
+}
+
+uint64_t LeaderPace::bytes_moved() const {
+  const auto sum = [](const rpc::Stats& stats) { return stats.bytes_sent + stats.bytes_received; };
+  return sum(raft_.client().stats()) + (server_ != nullptr ? sum(server_->stats()) : 0);
+}
+
 void LeaderPace::register_with(rpc::Server& server) {
+  server_ = &server;
   server.handle(rpc::Method::kRaftProbe,
                 [this](rpc::Call call) { return answer(std::move(call)); });
 }
@@ -281,10 +313,13 @@ Task<Result<rpc::Reply>> LeaderPace::answer(rpc::Call call) {
   proto::RaftProbeReply reply;
   if (!peers.empty()) {
     const Survey found = co_await survey(std::move(peers));
+    ServerTimes others = found.round_trips;
+    others.erase(call.peer.identity.node);
+    const Duration loaded = co_await time_to_carry(request.load_bytes(), std::move(others));
     for (const auto& [peer, time] : found.round_trips) {
       proto::RaftRoundTrip& trip = *reply.add_round_trips();
       trip.set_node(peer.value);
-      trip.set_microseconds(in_microseconds(time));
+      trip.set_microseconds(in_microseconds(time + loaded));
       trip.set_sync_microseconds(in_microseconds(found.syncs.at(peer)));
     }
   }

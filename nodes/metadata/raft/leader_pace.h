@@ -49,7 +49,11 @@ class LeaderPace {
   Task<> ping_all(Nursery& children, std::set<NodeId> peers, Survey& found);
   Task<> ping(NodeId peer, Survey& found);
   Task<> measure_own_lag(Duration& longest);
-  Task<> ask_round_trips(NodeId server, std::set<NodeId> peers, std::map<NodeId, Survey>& all);
+  Task<> ask_round_trips(NodeId server, std::set<NodeId> peers, std::map<NodeId, Survey>& all,
+                         uint64_t load_bytes = 0);
+  Task<Duration> time_to_carry(uint64_t bytes, ServerTimes round_trips);
+  // Sent and received by this server so far.
+  uint64_t bytes_moved() const;
   Task<Result<rpc::Reply>> answer(rpc::Call call);
   Duration own_sync_time();
   // leader_pace_processor.cc
@@ -66,6 +70,7 @@ class LeaderPace {
   Env& env_;
   RaftServer& raft_;
   const std::function<bool()> unfit_;
+  const rpc::Server* server_ = nullptr;
   uint64_t handovers_ = 0;
   Instant next_processor_test_ = Instant::min();
   std::optional<Instant> left_for_processor_;

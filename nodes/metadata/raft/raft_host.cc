@@ -7,6 +7,7 @@
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
 #include "core/raft/record.h"
+#include "core/rpc/waits.h"
 #include "core/wal/wal.h"
 
 namespace dogfs::nodes {
@@ -70,6 +71,7 @@ Task<> RaftHost::drive(Nursery& children) {
 void RaftHost::tick(Instant now) {
   if (hibernating()) return;
   report_space();
+  report_links();
   give_due_ticks(now);
 }
 
@@ -92,6 +94,18 @@ void RaftHost::report_space() {
   const bool is_short = parts_.wal.is_short_of_space();
   if (is_short == std::exchange(short_of_space_, is_short)) return;
   step(raft::ReportSpace{is_short});
+}
+
+void RaftHost::report_links() {
+  const uint64_t measurements = parts_.peers.measurements();
+  if (measurements == std::exchange(measurements_seen_, measurements)) return;
+  raft::Links links = parts_.peers.links(core_->configuration(), options_.tick);
+  if (links != core_->links()) step(raft::ReportLinks{std::move(links)});
+}
+
+// The bound keeps one stalled server from holding up every wait.
+Duration RaftHost::stretched(Duration least, int round_trips) const {
+  return std::max(least, round_trips * std::min(parts_.peers.round_trip(), waits::kOpinion));
 }
 
 Task<> RaftHost::persist_loop() {

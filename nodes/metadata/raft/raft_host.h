@@ -28,6 +28,7 @@
 #include "nodes/metadata/raft/raft_observer.h"
 #include "nodes/metadata/raft/raft_peers.h"
 #include "nodes/metadata/raft/replicated_state.h"
+#include "nodes/metadata/raft/round_trips.h"
 
 namespace dogfs {
 class Nursery;
@@ -42,7 +43,7 @@ struct RaftHostOptions {
   raft::Options raft;
   // With the core's ten to twenty ticks: a leader is missed after 200 to 400 ms of silence, ten
   // heartbeats or more. Nothing that a heartbeat waits for takes as long: not the disk, nor a turn
-  // of the event loop.
+  // of the event loop. Slow links lengthen the wait (core/raft/README.md, "Timeouts").
   Duration tick = std::chrono::milliseconds(20);
   // Of log since the last snapshot, at least; a large state asks for more. Up to half as much again
   // is drawn each time: members that apply the same log do not all write at the same moment.
@@ -161,6 +162,9 @@ class RaftHost {
   // Notified when role, term or leader changed.
   Event& role_changed() { return role_changed_; }
   void transfer_leadership(const raft::Member& to) { step(raft::TransferLeadership{to}); }
+  // The limit of a wait for other metadata servers: `least`, or so many round trips to the
+  // farthest.
+  Duration stretched(Duration least, int round_trips) const;
   // How long a proposal or a read has waited for the quorum, by a sample since the last call.
   Duration take_quorum_wait();
   // How long this group's records take to become durable; 0 if none were written lately.
@@ -203,6 +207,7 @@ class RaftHost {
 
   Task<> drive(Nursery& children);
   void report_space();
+  void report_links();
   Task<> request_loop();
   Task<> persist_loop();
   Task<> snapshot_loop();
@@ -308,7 +313,8 @@ class RaftHost {
   std::optional<Error> failure_;
   enum class Hibernation : uint8_t { kAwake, kWanted, kHibernating, kWaking, kDropping, kDropped };
   Hibernation hibernation_ = Hibernation::kAwake;
-  Instant needed_at_ = {};  // by a leader, last
+  Instant needed_at_ = {};          // by a leader, last
+  uint64_t measurements_seen_ = 0;  // of the peers
   bool started_ = false;
   bool short_of_space_ = false;  // as the core knows
 };

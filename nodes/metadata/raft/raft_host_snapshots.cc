@@ -335,7 +335,8 @@ Task<Result<void>> RaftHost::send_snapshot(raft::SnapshotOffer offer) {
   uint64_t offset = 0;
   for (int failures = 0; offset < file->size();) {
     sending_ = {offer.envelope.to, offset, file->size()};
-    CO_TRY(bytes, own(index, co_await file->read(offset, limits::kSnapshotPieceBytes)));
+    const size_t length = parts_.peers.piece_bytes(offer.envelope.to.node);
+    CO_TRY(bytes, own(index, co_await file->read(offset, length)));
     auto next = co_await parts_.peers.send_piece({.offer = offer,
                                                   .file_bytes = file->size(),
                                                   .file_checksum = checksum,
@@ -387,7 +388,12 @@ Task<> RaftHost::take_piece() {
 }
 
 Task<Result<uint64_t>> RaftHost::write_piece(RaftPeers::Piece piece) {
-  if (!incoming_ || incoming_->offer != piece.offer) {
+  // The same file goes on where it stopped, also in a later term.
+  if (incoming_ && incoming_->offer.snapshot == piece.offer.snapshot &&
+      incoming_->file_bytes == piece.file_bytes &&
+      incoming_->file_checksum == piece.file_checksum) {
+    incoming_->offer = piece.offer;
+  } else {
     if (piece.offset != 0) co_return 0;
     CO_TRY_VOID(co_await begin_incoming(piece));
   }

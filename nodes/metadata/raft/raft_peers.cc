@@ -1,5 +1,7 @@
 #include "nodes/metadata/raft/raft_peers.h"
 
+#include <algorithm>
+
 #include "core/proto/raft.pb.h"
 #include "core/proto/raft_codec.h"
 #include "core/rpc/client.h"
@@ -9,6 +11,7 @@ namespace dogfs::nodes {
 namespace {
 constexpr Duration kPieceLimit = waits::kOperation;
 constexpr size_t kQueuesKept = 16;  // empty, for their memory
+constexpr Duration kMeasureLinksEvery = 100ms;
 }  // namespace
 
 void RaftPeers::send(std::span<const raft::Message> messages) {
@@ -20,6 +23,7 @@ void RaftPeers::flush() {
   for (auto& [node, queue] : unsent_) {
     if (queue.empty()) continue;
     auto frames = proto::encode_raft_frames(queue);
+    overtake(node, queue);
     queue.clear();
     const Address& to = address(node);
     if (to.host.empty()) continue;
@@ -31,10 +35,89 @@ void RaftPeers::flush() {
   if (unsent_.size() > kQueuesKept) unsent_.clear();
 }
 
+// Counts the entries among the messages, and copies the heartbeats that may wait behind entries.
+void RaftPeers::overtake(NodeId node, std::span<const raft::Message> messages) {
+  PeerTraffic& traffic = traffic_[node];
+  const Instant now = env_.now();
+  for (const raft::Message& message : messages) {
+    const auto* append = std::get_if<raft::AppendRequest>(&message.body);
+    if (append == nullptr || append->entries.empty()) continue;
+    size_t bytes = 0;
+    for (const raft::Entry& entry : append->entries) bytes += raft::entry_bytes(entry);
+    traffic.sent(message.envelope.group, bytes, now);
+  }
+  if (!traffic.may_delay_heartbeats(now)) return;
+  std::vector<raft::Message> copies;
+  for (const raft::Message& message : messages) {
+    auto copy = raft::overtaking_copy(message);
+    if (copy && traffic.take_turn_to_overtake(message.envelope.group, now))
+      copies.push_back(*std::move(copy));
+  }
+  if (copies.empty() || !client_.is_connected(address(node))) return;
+  for (auto& frame : proto::encode_raft_frames(copies)) {
+    overtaking_.send(address(node), rpc::Method::kRaftMessages, std::move(frame));
+    ++frames_sent_;
+  }
+}
+
+void RaftPeers::measure(const raft::Configuration& configuration) {
+  const Instant now = env_.now();
+  if (now < next_measurement_) return;
+  next_measurement_ = now + kMeasureLinksEvery;
+  ++measurements_;
+  for (const raft::Member& member : configuration.members())
+    if (member.node != client_.identity().node) traffic_.try_emplace(member.node);
+  round_trip_ = {};
+  for (auto& [node, traffic] : traffic_) {
+    const Address& to = address(node);
+    // A name may have led to another server. But a server that has left may have a successor at its
+    // address, whose connection must stay.
+    const auto there = client_.is_connected(to) ? client_.peer(to) : std::nullopt;
+    const bool connected =
+        there && (there->identity.node == node ||
+                  (address(there->identity.node) != to && client_.expect(to, node)));
+    traffic.measured(connected ? client_.estimate(to) : rpc::LinkEstimate(), now);
+    round_trip_ = std::max(round_trip_, traffic.estimate().round_trip);
+    // A handshake would take too long once the link is full.
+    if (connected && traffic.has_carried_bulk() && overtaking_.expect(to, node))
+      overtaking_.prepare(to);
+  }
+}
+
+raft::Links RaftPeers::links(const raft::Configuration& configuration, Duration tick) const {
+  raft::Links links;
+  for (const raft::Member& member : configuration.members())
+    if (const auto found = traffic_.find(member.node); found != traffic_.end())
+      links.emplace(member.node, found->second.link(tick));
+  return links;
+}
+
+// A copy of a running server's directory must not draw that server's messages away.
+void RaftPeers::note_claim(const raft::Member& member, Address claimed) {
+  if (const Address& known = address(member.node); known != claimed && !known.host.empty()) {
+    const auto there = client_.peer(known);
+    if (client_.is_connected(known) && there && there->identity.node == member.node) return;
+    env_.log().info("node {} has moved from {} to {}", member.node, known.to_string(),
+                    claimed.to_string());
+  }
+  claims_[member.node] = {member.store, std::move(claimed)};
+}
+
+void RaftPeers::settle_claims(const raft::Configuration& configuration) {
+  std::erase_if(claims_, [&](const auto& entry) {
+    const auto& [node, claim] = entry;
+    return !configuration.contains({node, claim.store}) ||
+           std::ranges::count(configuration.members(), node, &raft::Member::node) > 1 ||
+           (directory_ && directory_(node) == claim.address.to_string());
+  });
+}
+
 Task<Result<uint64_t>> RaftPeers::send_piece(Piece piece) {
   const Address to = address(piece.offer.envelope.to.node);
   if (to.host.empty())
     co_return fail(Code::kUnavailable, "node {} has no address", piece.offer.envelope.to.node);
+  traffic_[piece.offer.envelope.to.node].sent(piece.offer.envelope.group, piece.bytes.size(),
+                                              env_.now());
   proto::RaftSnapshotPieceRequest request;
   proto::encode(piece.offer, *request.mutable_offer());
   request.set_file_bytes(piece.file_bytes);
@@ -48,6 +131,7 @@ Task<Result<uint64_t>> RaftPeers::send_piece(Piece piece) {
 
 const Address& RaftPeers::address(NodeId node) const {
   static const Address kNowhere;
+  if (const auto claim = claims_.find(node); claim != claims_.end()) return claim->second.address;
   const std::string_view text = directory_ ? directory_(node) : std::string_view();
   if (!text.empty()) {
     auto& [known, address] = parsed_[node];

@@ -1,9 +1,11 @@
 #pragma once
 // RaftPeers: how a Raft member reaches the others: which address a node has, and its messages in
-// the frames of one connection. Owned by the RaftServer; the rpc client outlives it.
+// the frames of one connection. While that carries bulk data, copies of heartbeats take a second
+// connection. Owned by the RaftServer; the rpc clients outlive it.
 //
 // Addresses come from the directory, when it knows the node: what the group itself has recorded, so
-// that members of later times are reached, too; else from what this server was given.
+// that members of later times are reached, too; else from what this server was given. A member
+// that has moved is reached where it says, until the directory has caught up.
 
 #include <functional>
 #include <map>
@@ -11,8 +13,10 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/env/env.h"
 #include "core/env/network.h"
 #include "core/raft/messages.h"
+#include "nodes/metadata/raft/peer_traffic.h"
 
 namespace dogfs::rpc {
 class Client;
@@ -22,13 +26,27 @@ namespace dogfs::nodes {
 
 class RaftPeers {
  public:
-  RaftPeers(rpc::Client& client, std::map<NodeId, Address> addresses)
-      : client_(client), addresses_(std::move(addresses)) {}
+  RaftPeers(Env& env, rpc::Client& client, rpc::Client& overtaking,
+            std::map<NodeId, Address> addresses)
+      : env_(env), client_(client), overtaking_(overtaking), addresses_(std::move(addresses)) {}
 
   // The text of an address, or nothing. Outlives this, or is replaced.
   using Directory = std::function<std::string_view(NodeId)>;
   void set_directory(Directory directory) { directory_ = std::move(directory); }
   void learn(NodeId node, Address address) { addresses_[node] = std::move(address); }
+  // The member itself has named this address. Ignored while it is connected at another.
+  void note_claim(const raft::Member& member, Address claimed);
+  // Drops the claims that the directory confirms, and those of members that are being replaced or
+  // have left. Precondition: the directory is up to date.
+  void settle_claims(const raft::Configuration& configuration);
+
+  // Reads the estimates of the links to these members and to all receivers, if that is due.
+  void measure(const raft::Configuration& configuration);
+  uint64_t measurements() const { return measurements_; }
+  raft::Links links(const raft::Configuration& configuration, Duration tick) const;
+  // To the farthest server that is connected.
+  Duration round_trip() const { return round_trip_; }
+  size_t piece_bytes(NodeId node) { return traffic_[node].piece_bytes(); }
 
   // Best effort, in order per receiver, never waits. A message to a node without an address is
   // lost.
@@ -66,9 +84,21 @@ class RaftPeers {
   const Address& address(NodeId node) const;
 
  private:
+  struct Claim {
+    StoreId store;
+    Address address;
+  };
   void flush();
+  void overtake(NodeId node, std::span<const raft::Message> messages);
 
+  Env& env_;
   rpc::Client& client_;
+  rpc::Client& overtaking_;
+  std::map<NodeId, PeerTraffic> traffic_;
+  Instant next_measurement_ = Instant::min();
+  uint64_t measurements_ = 0;
+  Duration round_trip_{};
+  std::map<NodeId, Claim> claims_;
   std::map<NodeId, std::vector<raft::Message>> unsent_;  // by receiver
   int bundles_ = 0;
   uint64_t frames_sent_ = 0;

@@ -81,7 +81,8 @@ RaftServer::RaftServer(Env& env, const RaftServerOptions& options, Found found,
       identity_{options.cluster, options.node, found.store, {}},
       found_(std::move(found)),
       client_(env, identity_),
-      peers_(client_, addresses_of(options.peers)),
+      overtaking_(env, identity_),
+      peers_(env, client_, overtaking_, addresses_of(options.peers)),
       groups_(env,
               {.root = host_options(options, identity_.store),
                .segment_bytes = options.segment_bytes,
@@ -237,6 +238,7 @@ Task<Result<void>> RaftServer::run() {
 Task<> RaftServer::drive(Nursery& children) {
   children.spawn(found_.wal->run());
   children.spawn(client_.run());
+  children.spawn(overtaking_.run());
   children.spawn(take_part());
   children.spawn(watch_directory());
   co_await over_.wait();

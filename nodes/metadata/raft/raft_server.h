@@ -124,6 +124,7 @@ class RaftServer {
   const rpc::Identity identity_;
   Found found_;
   rpc::Client client_;
+  rpc::Client overtaking_;  // for heartbeats, while client_ carries bulk data
   RaftPeers peers_;
   HostedGroups groups_;
   const std::function<Result<void>()> founded_;

@@ -31,8 +31,9 @@ class ProposalBacklog {
   };
 
   // Many commands wait, and for long. A few that wait for a slow disk or link are no overload.
-  bool is_full(Instant now) const {
-    return times_->size() >= kManyCommands && now - times_->front() > kLongWait;
+  // `commit_time`: what the network adds to each of them.
+  bool is_full(Instant now, Duration commit_time) const {
+    return times_->size() >= kManyCommands && now - times_->front() > kLongWait + commit_time;
   }
 
  private:

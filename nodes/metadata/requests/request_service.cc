@@ -117,8 +117,9 @@ void RequestService::execute(rpc::Call call, rpc::Responder respond, metadata::C
     return respond(
         fail(Code::kDenied, "only the leader itself proposes the bytes of joined files"));
   // Mutant M473: commands are proposed however many wait in the log.
-  if (backlog_.is_full(parts_.env.now()) && parts_.group.leading() && !MUTANT("M473") &&
-      rpc::urgency_of(call.method, call.peer) == rpc::Urgency::kRefusable)
+  const Duration commit_time = parts_.group.host().stretched({}, 2);
+  if (backlog_.is_full(parts_.env.now(), commit_time) && parts_.group.leading() &&
+      !MUTANT("M473") && rpc::urgency_of(call.method, call.peer) == rpc::Urgency::kRefusable)
     return respond(fail(rpc::overload_refusal()));
   ++served_;
   execute(std::make_unique<Execution>(std::move(call), std::move(respond), std::move(command)));
@@ -299,7 +300,8 @@ Task<> RequestService::recall(Pending pending, std::vector<metadata::RecalledRan
 
 Task<> RequestService::wait_for_locks(Pending pending) {
   if (!pending->locked_since) pending->locked_since = parts_.env.now();
-  if (parts_.env.now() - *pending->locked_since > kLockedPatience)
+  if (parts_.env.now() - *pending->locked_since >
+      parts_.group.host().stretched(kLockedPatience, round_trips::kTransaction))
     co_return pending->respond(fail(parts_.directory.locked_out(parts_.group.state().tables())));
   if (!parts_.group.state().tables().locks().empty()) {
     const MetadataGroup::Waiter waiter(parts_.group);

@@ -60,7 +60,8 @@ Task<bool> SnapshotServer::outcomes_arrived() {
   std::vector<metadata::TransactionId> writers;
   for (const auto& [id, lock] : tables().locks())
     if (!lock.claim.exclusive.empty()) writers.push_back(id);
-  const Instant end = parts_.env.now() + kSnapshotWaitsForTransactions;
+  const Instant end = parts_.env.now() + parts_.group.host().stretched(
+                                             kSnapshotWaitsForTransactions, round_trips::kCommit);
   for (const metadata::TransactionId& writer : writers)
     while (tables().locks().contains(writer))
       if (!co_await parts_.group.stepped().wait_until(end)) co_return false;
@@ -123,7 +124,8 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Hold c
   // Mutants M4500 and M4501 need a hold that is lost, as it is with a change of the leader.
   if (MUTANT("M4500") || MUTANT("M4501")) co_return reply();
   parts_.group.holds().place(call.hold, {});
-  const Instant end = parts_.env.now() + kSnapshotWaitsForTransactions;
+  const Instant end = parts_.env.now() + parts_.group.host().stretched(
+                                             kSnapshotWaitsForTransactions, round_trips::kCommit);
   while (!parts_.coordinator.is_idle() && parts_.env.now() < end)
     co_await parts_.env.sleep(kLookAtTransactionsEvery);
   co_return reply();

@@ -49,7 +49,9 @@ Task<Result<void>> SnapshotTaker::remove(metadata::SnapshotNumber number) {
 
 Task<Result<void>> SnapshotTaker::cut(metadata::CreateTreeSnapshot wanted, Proposer propose,
                                       FrozenGroups* frozen) {
-  for (const Instant end = env_.now() + kWaitForOtherSnapshot; busy_;)
+  const Duration patience =
+      group_.host().stretched(kWaitForOtherSnapshot, round_trips::kTransaction);
+  for (const Instant end = env_.now() + patience; busy_;)
     if (!co_await turn_ended_.wait_until(end))
       co_return fail(Code::kUnavailable, "another snapshot is being taken; try again");
   struct Turn {

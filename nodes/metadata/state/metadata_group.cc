@@ -47,14 +47,17 @@ bool is_referral(const Committed& committed) {
 }
 
 MetadataGroup::MetadataGroup(Env& env, RaftHost& host, MetadataState& state)
-    : env_(env), host_(host), state_(state), stepped_(env), holds_(env) {
+    : env_(env), host_(host), state_(state), stepped_(env), holds_(env, [&host] {
+        return host.stretched(WriteHolds::kLease, round_trips::kGroupCall);
+      }) {
   state_.when_stepped([this] { stepped_.notify(); });
 }
 
 MetadataGroup::~MetadataGroup() { state_.when_stepped({}); }
 
 Instant MetadataGroup::end_of_patience() {
-  return env_.now() + std::chrono::milliseconds(env_.random().between(10, 60));
+  const Duration most = host_.stretched(60ms, 1);
+  return env_.now() + most * static_cast<int64_t>(env_.random().between(10, 60)) / 60;
 }
 
 uint32_t MetadataGroup::newest_version() const { return state_.newest_version(); }

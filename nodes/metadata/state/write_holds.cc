@@ -44,7 +44,7 @@ bool is_held(const HeldPaths& held, const metadata::Operation& operation) {
 }  // namespace
 
 void WriteHolds::place(const metadata::TransactionId& reader, HeldPaths paths) {
-  holds_.insert_or_assign(reader, Hold{std::move(paths), env_.now() + kLease});
+  holds_.insert_or_assign(reader, Hold{std::move(paths), env_.now() + lease_()});
 }
 
 void WriteHolds::release(const metadata::TransactionId& reader) {
@@ -60,7 +60,7 @@ WriteHolds::Readers WriteHolds::in_the_way_of(const metadata::Operation& operati
 }
 
 Task<> WriteHolds::wait_for(Readers readers) {
-  const Instant end = env_.now() + kLease;
+  const Instant end = env_.now() + lease_();
   for (const metadata::TransactionId& reader : readers) {
     while (holds_.contains(reader)) {
       const Instant until = std::min(end, holds_.at(reader).until);

@@ -4,6 +4,7 @@
 // read checks its rows either way. Owned by the MetadataGroup; one thread.
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -30,7 +31,9 @@ class WriteHolds {
   // A hold ends so long after it was last placed, and no command waits longer.
   static constexpr Duration kLease = std::chrono::milliseconds(750);
 
-  explicit WriteHolds(Env& env) : env_(env), released_(env) {}
+  // `lease` gives kLease, or more on slow links.
+  WriteHolds(Env& env, std::function<Duration()> lease)
+      : env_(env), lease_(std::move(lease)), released_(env) {}
 
   void place(const metadata::TransactionId& reader, HeldPaths paths);
   void release(const metadata::TransactionId& reader);
@@ -46,6 +49,7 @@ class WriteHolds {
   };
 
   Env& env_;
+  const std::function<Duration()> lease_;
   Event released_;
   std::map<metadata::TransactionId, Hold> holds_;
 };

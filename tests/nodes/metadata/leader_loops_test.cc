@@ -13,7 +13,9 @@
 #include "nodes/metadata/leader/deletion.h"
 #include "nodes/metadata/leader/expiry.h"
 #include "nodes/metadata/leader/liveness.h"
+#include "nodes/metadata/leader/orphans.h"
 #include "nodes/metadata/leader/registration.h"
+#include "nodes/metadata/leader/repair.h"
 #include "nodes/metadata/leader/rewriting/rewrites.h"
 #include "nodes/metadata/raft/raft_server.h"
 #include "sim/world/host.h"
@@ -411,6 +413,74 @@ Task<> sealed_and_converted(Leader& leader) {
 
 TEST_CASE("a block that lost a replica is sealed and converted by those that are there, in turn") {
   play(sealed_and_converted);
+}
+
+Task<> repair_slowly(Leader& leader, Repair& repair, BlockId block, NodeId worker, NodeId holder) {
+  const auto hear_and_take = [&](const std::set<BlockId>& unfinished) {
+    repair.working_on(worker, unfinished);
+    return repair.take(worker).size();
+  };
+  size_t orders = 0;
+  for (int second = 0; second < 100; ++second) {
+    co_await leader.hear_all_for({worker, holder}, 1s);
+    orders += hear_and_take({block});
+  }
+  CHECK_EQ(orders, 1);
+  for (int second = 0; second < 3; ++second) {
+    co_await leader.hear_all_for({worker, holder}, 1s);
+    orders += hear_and_take({});
+  }
+  CHECK_EQ(orders, 2);
+}
+
+Task<> convert_and_move_slowly(Leader& leader) {
+  const ClientId client = co_await with_servers(leader, 3);
+  const std::vector<NodeId> all{NodeId(11), NodeId(12), NodeId(13)};
+  const auto opened = co_await leader.begin_append(client, "/log");
+  const BlockId block = opened.block.block;
+  co_await leader.must(BeginSeal{opened.file, block});
+  co_await leader.must(FixAppend{opened.file, block, Epoch(2), 100, {0, 1, 2}});
+  for (int second = 0; second < 70; ++second) {
+    co_await leader.hear_all_for(all, 1s);
+    leader.append_tasks->working_on(opened.block.shards[2].node, {block});
+    CHECK_EQ(leader.tasks(), "");
+  }
+  co_await leader.hear_all_for(all, 12s);
+  CHECK(leader.tasks().starts_with("convert"));
+
+  const auto begun = std::get<ConversionBegun>(
+      *co_await leader.must(BeginConversion{block, Generation(1), 5, {}}));
+  CommitConversion commit{block, begun.next.generation, {{.index = 0, .checksum = 1}}};
+  co_await leader.must(std::move(commit));
+  const NodeId holder = leader.group->state().tables().block(block)->shards[0].node;
+  const NodeId worker = holder == all[0] ? all[1] : all[0];
+  co_await leader.hear_all_for({worker, holder}, 20s);
+  co_await leader.must(SetNodeState{holder, NodeState::kDraining, {}});
+  Orphans orphans(leader.env, *leader.group);
+  Repair repair(leader.env, {}, *leader.group, *leader.liveness, orphans);
+  co_await nursery(leader.env, [&](Nursery& children) {
+    children.spawn(repair.run());
+    return repair_slowly(leader, repair, block, worker, holder);
+  });
+}
+
+TEST_CASE("a conversion or a repair is ordered again only when its worker has given up") {
+  play(convert_and_move_slowly);
+}
+
+Task<> silence_behind_a_queue(Leader& leader) {
+  const NodeId queued(11);
+  co_await leader.add_chunk_server(11);
+  leader.liveness->heard(queued);
+  leader.liveness->note_round_trip(queued, 1s);
+  co_await leader.env.sleep(4s);
+  CHECK_EQ(leader.state_of(queued), NodeState::kLive);
+  co_await leader.env.sleep(3s);
+  CHECK_EQ(leader.state_of(queued), NodeState::kSuspect);
+}
+
+TEST_CASE("a chunk server with a long round trip may be silent for longer") {
+  play(silence_behind_a_queue);
 }
 
 Task<> damaged(Leader& leader) {

@@ -1,0 +1,78 @@
+#include "nodes/metadata/raft/peer_traffic.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstdint>
+
+#include "core/base/limits.h"
+#include "core/rpc/waits.h"
+
+namespace dogfs::nodes {
+namespace {
+
+// Bytes a second: before the first measurement, and of a link that has just become very narrow.
+constexpr uint64_t kUnmeasuredPeerRate = 4 * limits::kMiB;
+constexpr uint64_t kNarrowPeerRate = 64 * limits::kKiB;
+constexpr uint64_t kPeerRateMax = uint64_t{1} << 36;
+// Smaller frames would not measure the rate, and a link that has recovered would stay slow.
+constexpr size_t kPeerBatchBytesMin = 64 * limits::kKiB;
+constexpr size_t kBusyGroupBytes = kPeerBatchBytesMin / 4;
+constexpr Duration kPeerBatchLasts = 50ms;
+constexpr Duration kOvertakeEvery = 50ms;
+// The link rests for a round trip between two pieces.
+constexpr int kRoundTripsPerPiece = 8;
+
+// Bytes that have not moved for so long are stuck. Heartbeats must not hide that.
+Duration stuck_after(const rpc::LinkEstimate& estimate) {
+  return waits::kAnswer + 2 * estimate.round_trip;
+}
+
+}  // namespace
+
+void PeerTraffic::measured(const rpc::LinkEstimate& estimate, Instant now) {
+  estimate_ = estimate;
+  std::erase_if(busy_groups_,
+                [&](const auto& group) { return now - group.second > stuck_after(estimate); });
+}
+
+void PeerTraffic::sent(GroupId group, size_t bytes, Instant now) {
+  const Duration takes = std::chrono::microseconds(bytes * 1'000'000 / kNarrowPeerRate);
+  drained_at_ = std::min(std::max(drained_at_, now) + takes, now + stuck_after(estimate_));
+  if (bytes >= kBusyGroupBytes) busy_groups_[group] = now;
+}
+
+// A power of two, so that the cores are seldom told of a change.
+size_t PeerTraffic::share_of(Duration time) const {
+  const uint64_t rate =
+      estimate_.send_rate == 0 ? kUnmeasuredPeerRate : std::min(estimate_.send_rate, kPeerRateMax);
+  const uint64_t bytes = rate * static_cast<uint64_t>(to_ms(time)) / 1000;
+  return std::bit_ceil(
+      std::max<size_t>(bytes / std::max<size_t>(1, busy_groups_.size()), kPeerBatchBytesMin));
+}
+
+// The window holds twice what the link needs, so the measured rate can grow.
+raft::Link PeerTraffic::link(Duration tick) const {
+  const size_t window = 2 * share_of(estimate_.round_trip_min + 2 * kPeerBatchLasts);
+  return {.distance = static_cast<uint64_t>(estimate_.round_trip_min / tick),
+          .round_trip = static_cast<uint64_t>(estimate_.round_trip / tick),
+          .append_bytes = std::min(share_of(kPeerBatchLasts), limits::kAppendBytesMax),
+          .bytes_in_flight = std::min(window, limits::kAppendBytesInFlightMax)};
+}
+
+size_t PeerTraffic::piece_bytes() const {
+  return std::min(share_of(kRoundTripsPerPiece * estimate_.round_trip_min + kPeerBatchLasts),
+                  limits::kSnapshotPieceBytes);
+}
+
+bool PeerTraffic::may_delay_heartbeats(Instant now) const {
+  return drained_at_ > now + kOvertakeEvery || estimate_.delivered > now - stuck_after(estimate_);
+}
+
+bool PeerTraffic::take_turn_to_overtake(GroupId group, Instant now) {
+  const auto [last, is_first] = overtook_at_.try_emplace(group, now);
+  if (!is_first && now - last->second < kOvertakeEvery) return false;
+  last->second = now;
+  return true;
+}
+
+}  // namespace dogfs::nodes

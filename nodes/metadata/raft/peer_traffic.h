@@ -1,0 +1,41 @@
+#pragma once
+// PeerTraffic: the entries and snapshot pieces that all groups of a server send to one peer. From
+// these and the link's estimate it derives each group's share, and whether heartbeats may be stuck
+// behind them (README.md, "Narrow links"). Owned by RaftPeers. Pure.
+
+#include <cstddef>
+#include <map>
+
+#include "core/base/ids.h"
+#include "core/base/time.h"
+#include "core/raft/link.h"
+#include "core/rpc/link_estimate.h"
+
+namespace dogfs::nodes {
+
+class PeerTraffic {
+ public:
+  void measured(const rpc::LinkEstimate& estimate, Instant now);
+  void sent(GroupId group, size_t bytes, Instant now);
+
+  const rpc::LinkEstimate& estimate() const { return estimate_; }
+  bool has_carried_bulk() const { return drained_at_ != Instant::min(); }
+  // For one group.
+  raft::Link link(Duration tick) const;
+  size_t piece_bytes() const;
+
+  bool may_delay_heartbeats(Instant now) const;
+  // Whether the group's next heartbeat or reply is copied. If so, the following ones are not.
+  bool take_turn_to_overtake(GroupId group, Instant now);
+
+ private:
+  // One group's share of the bytes that cross in this time.
+  size_t share_of(Duration time) const;
+
+  rpc::LinkEstimate estimate_;
+  Instant drained_at_ = Instant::min();     // if the link is very narrow
+  std::map<GroupId, Instant> busy_groups_;  // with the time of their last large message
+  std::map<GroupId, Instant> overtook_at_;
+};
+
+}  // namespace dogfs::nodes
