@@ -224,7 +224,7 @@ TEST_CASE("the network benchmark sends each row over the link, and none is faste
   const std::string rows = "get-r,s3-get,put,small-get";
   const Outcome bench =
       run(scratch, {"bench", "network", "--dir", place, "--networks", "60Mbit/10ms", "--size",
-                    "3MiB", "--rows", fuse ? rows + ",mount-write" : rows, "--json"});
+                    "4MiB", "--rows", fuse ? rows + ",mount-write" : rows, "--json"});
   if (bench.exit_code == kNotPermitted && bench.lines().size() == 1) {
     MESSAGE("no network namespaces or TAP devices here");
     return;
@@ -240,7 +240,7 @@ TEST_CASE("the network benchmark sends each row over the link, and none is faste
     }
     CHECK(line.at("failed") == 0);
     // A packet of 1,514 bytes carries 1,448.
-    const double wire_bytes = 1.04 * (3 << 20);
+    const double wire_bytes = 1.04 * (4 << 20);
     CHECK(std::max(line.at("wire_bytes_sent"), line.at("wire_bytes_received")) > wire_bytes);
     CHECK(line.at("seconds") > 8 * wire_bytes / 60e6);
   }

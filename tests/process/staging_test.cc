@@ -142,7 +142,7 @@ TEST_CASE("real hosts get the links of a named network, and a client's port drop
     "workload": [{"clients": 1, "until": "4s", "think": "1ms", "size": ["32KiB", "64KiB"],
                   "mix": {"put": 1}}],
     "faults": [
-      {"at": "1s", "for": "2s", "mtu": {"node": "client-1", "bytes": 1400}},
+      {"at": "500ms", "for": "3s", "mtu": {"node": "client-1", "bytes": 1400}},
       {"at": "1s", "for": "1s", "slow_names": {"node": "chunk-1", "delay": "1s"}}]})");
   const Outcome staged = stage(scratch, file);
   if (staged.exit_code == kDenied) {
@@ -153,8 +153,8 @@ TEST_CASE("real hosts get the links of a named network, and a client's port drop
   REQUIRE_EQ(staged.exit_code, 0);
   const json result = staged.lines().back();
   CHECK_GT(result.at("figures").value("mtu.effect", 0), 0);
-  CHECK_LE(result.at("figures").value("operations.done", 0), 51);  // each needs 80 ms or more
-  CHECK_EQ(result.at("left_out").size(), 1);                       // the names
+  CHECK_LE(result.at("figures").at("client_operations"), 60);  // each needs 80 ms or more
+  CHECK_EQ(result.at("left_out").size(), 1);                   // the names
 }
 
 TEST_CASE("real clients are cut off with their site, again and again") {

@@ -88,7 +88,9 @@ std::string DelayLine::station_of(uint8_t host) {
 
 Result<std::unique_ptr<DelayLine>> DelayLine::make(const std::string& device) {
   const int descriptor = ::open("/dev/net/tun", O_RDWR | O_NONBLOCK | O_CLOEXEC);
-  if (descriptor < 0) return fail_errno(errno, "slow links need /dev/net/tun");
+  if (descriptor < 0)
+    return fail_errno(errno,
+                      "slow links need /dev/net/tun (run as root, with the module tun loaded)");
   ifreq request{};
   request.ifr_flags = IFF_TAP | IFF_NO_PI | IFF_VNET_HDR;
   device.copy(request.ifr_name, IFNAMSIZ - 1);

@@ -22,7 +22,8 @@ Result<void> ClientMount::possible() {
 }
 
 ClientMount::~ClientMount() {
-  std::ignore = process_.signal(SIGKILL);
+  // The process leads a group of its own, which includes its worker.
+  if (const auto leader = pid()) ::kill(-*leader, SIGKILL);
   std::ignore = process_.wait_until_gone(10s);
   ::umount2(path_.c_str(), MNT_DETACH);
 }

@@ -6,6 +6,7 @@
 #include <csignal>
 #include <map>
 #include <optional>
+#include <thread>
 
 #include <nlohmann/json.hpp>
 
@@ -189,9 +190,12 @@ class NetworkTable {
   // The client does most of its work on one thread, so one core can be its limit.
   static std::string_view limit_of(const Crossing& crossing, double link_share) {
     if (link_share >= kSaturatedShare) return "link";
-    const double busiest =
-        std::max(crossing.machine_busy, crossing.client_cpu_seconds / crossing.seconds);
-    return busiest >= kSaturatedShare ? "processor" : "waiting";
+    if (crossing.client_cpu_seconds >= kSaturatedShare * crossing.seconds) return "processor";
+    if (crossing.machine_busy < kSaturatedShare) return "waiting";
+    const double own =
+        crossing.client_cpu_seconds + crossing.servers_cpu_seconds + crossing.bench_cpu_seconds;
+    return 2 * own >= crossing.seconds * std::thread::hardware_concurrency() ? "processor"
+                                                                             : "others";
   }
 
   void report(sim::NetworkWork work, const LinkTransfer& transfer, const Crossing& crossing) {

@@ -16,7 +16,7 @@ namespace dogfs::tool {
 class Output;
 
 struct NetworkBenchOptions {
-  static constexpr uint64_t kBytesMin = limits::kMiB;
+  static constexpr uint64_t kBytesMin = 4 * limits::kMiB;            // servers encode smaller files
   static constexpr uint64_t kBytesMax = uint64_t{4} * limits::kGiB;  // an S3 object is in memory
 
   std::filesystem::path directory;  // empty: a temporary one
