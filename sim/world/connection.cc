@@ -2,6 +2,7 @@
 
 #include "core/base/checksum.h"
 #include "sim/world/fabric.h"
+#include "sim/world/flow.h"
 #include "sim/world/process.h"
 #include "sim/world/world.h"
 
@@ -10,8 +11,14 @@ namespace dogfs::sim {
 Connection::Connection(Fabric& fabric, Process& client, Process& server, Address client_address,
                        Address server_address)
     : fabric_(fabric),
-      ends_{End{.process = &client, .address = std::move(client_address)},
-            End{.process = &server, .address = std::move(server_address)}} {}
+      ends_{End{.process = &client,
+                .address = std::move(client_address),
+                .path = &fabric.path(server.host_id(), client.host_id())},
+            End{.process = &server,
+                .address = std::move(server_address),
+                .path = &fabric.path(client.host_id(), server.host_id())}} {}
+
+Connection::~Connection() = default;
 
 void Connection::read(Side side, asio::mutable_buffer into, OperationRef op) {
   End& mine = end(side);
@@ -50,6 +57,8 @@ size_t Connection::write_at_once(Side side, std::span<const asio::const_buffer> 
 // As in Linux, a few free bytes do not count.
 size_t Connection::room(Side side) const {
   if (end(side).closed || end(side).failure) return kWindowBytes;
+  if (const Flow* flow = flow_to(other(side)))
+    return flow->is_writable(end(side).unsent_max) ? flow->free_bytes(end(side).unsent_max) : 0;
   const size_t unused = kWindowBytes - std::min(kWindowBytes, end(other(side)).window_used);
   return unused < kWindowBytes / 8 ? 0 : unused;
 }
@@ -85,9 +94,10 @@ void Connection::serve_reader(Side side) {
     mine.read_offset = 0;
   }
   mine.window_used -= count;
+  if (mine.flow) mine.flow->note_read(count);
   if (Processor* processor = process.processor()) processor->received(count);
   process.complete(mine.reader, {}, count);
-  serve_writer(other(side));
+  if (flow_to(side) == nullptr || room(other(side)) > 0) serve_writer(other(side));
 }
 
 void Connection::serve_writer(Side side) {
@@ -104,8 +114,11 @@ void Connection::serve_writer(Side side) {
 
 size_t Connection::send_some(Side side, std::span<const asio::const_buffer> from) {
   End& peer = end(other(side));
-  const size_t count =
-      std::min(asio::buffer_size(from), kWindowBytes - std::min(kWindowBytes, peer.window_used));
+  prepare_flow(other(side));
+  const Flow* flow = flow_to(other(side));
+  const size_t unused = flow != nullptr ? flow->free_bytes(end(side).unsent_max)
+                                        : kWindowBytes - std::min(kWindowBytes, peer.window_used);
+  const size_t count = std::min(asio::buffer_size(from), unused);
   if (count == 0) return 0;
   std::string bytes;
   bytes.reserve(count);
@@ -117,48 +130,88 @@ size_t Connection::send_some(Side side, std::span<const asio::const_buffer> from
   return count;
 }
 
+Flow* Connection::flow_to(Side to) const {
+  const End& target = end(to);
+  const bool used = target.flow && (!target.flow->is_drained() || target.path->needs_window());
+  return used ? target.flow.get() : nullptr;
+}
+
+void Connection::prepare_flow(Side to) {
+  End& target = end(to);
+  if (target.flow || !target.path->needs_window()) return;
+  const auto wake_writer = [this, from = other(to)] {
+    if (room(from) > 0) serve_writer(from);
+  };
+  target.flow = std::make_unique<Flow>(
+      fabric_, *target.path, *end(other(to)).path,
+      Flow::Ends{.owner = weak_from_this(),
+                 .deliver = [this, to](std::string bytes) { take_from_flow(to, std::move(bytes)); },
+                 .unread = [&target] { return target.window_used; },
+                 .made_room = wake_writer});
+}
+
+void Connection::take_from_flow(Side to, std::string bytes) {
+  End& target = end(to);
+  target.incoming.push_back({Kind::kBytes, std::move(bytes), fabric_.world_.now()});
+  if (target.farewell && target.flow->is_drained())
+    dispatch(to, {*std::exchange(target.farewell, std::nullopt), {}, target.last_arrival});
+  arrive(to);
+}
+
+void Connection::stop_flow(Side to) {
+  if (end(to).flow) end(to).flow->stop();
+}
+
 void Connection::send(Side to, Kind kind, std::string bytes) {
   End& target = end(to);
   const End& source = end(other(to));
-  const Instant arrives = fabric_.arrival(*source.process, *target.process, bytes.size());
+  if (Processor* sender = source.process->processor()) sender->sent(bytes.size());
+  target.path->traffic.bytes_sent += bytes.size();
   // First in, first out, whatever latency was drawn.
-  target.last_arrival = std::max(target.last_arrival, arrives);
+  target.last_arrival = std::max(target.last_arrival, fabric_.arrival(*target.path, bytes.size()));
   if (fabric_.sent_ && kind == Kind::kBytes)
     fabric_.sent_({.from_host = source.process->host_id(),
                    .to_host = target.process->host_id(),
                    .bytes = bytes,
                    .arrives = target.last_arrival,
-                   .blocked = fabric_.blocked(*source.process, *target.process)});
-  target.incoming.push_back(Piece{kind, std::move(bytes), target.last_arrival});
-  fabric_.world_.after(target.last_arrival - fabric_.world_.now(),
-                       [self = shared_from_this(), to] { self->arrive(to); });
+                   .blocked = target.path->blocked || severed_});
+  Flow* flow = flow_to(to);
+  if (flow != nullptr && kind == Kind::kBytes) return flow->write(bytes);
+  if (flow != nullptr && kind == Kind::kReset) flow->discard_unsent();
+  if (flow != nullptr && !flow->is_drained())
+    target.farewell = kind;
+  else
+    dispatch(to, {kind, std::move(bytes), target.last_arrival});
+}
+
+void Connection::dispatch(Side to, Piece piece) {
+  const Duration takes = piece.arrives - fabric_.world_.now();
+  end(to).incoming.push_back(std::move(piece));
+  fabric_.world_.after(takes, [self = shared_from_this(), to] { self->arrive(to); });
 }
 
 void Connection::arrive(Side to) {
   End& target = end(to);
   while (!target.incoming.empty() && target.incoming.front().arrives <= fabric_.world_.now()) {
-    const Fabric::Link& link = fabric_.link(*end(other(to)).process, *target.process);
-    if (link.blocked) {
-      ++fabric_.counts_.pieces_held_back;
-      return start_timeout(to);
-    }
-    if (target.vanished && !target.process->host_powered()) return start_timeout(to);
-    if (!link.trouble.bottlenecks.empty() && waits_in_queue(to, link.trouble)) return;
-    if (link.trouble.lost_per_million > 0 && waits_for_retransmission(to)) return;
+    const LinkTrouble& trouble = target.path->trouble;
+    if (is_held_back(to)) return start_timeout(to);
+    if (trouble.lost_per_million > 0 && waits_for_retransmission(to)) return;
     Piece piece = std::move(target.incoming.front());
     target.incoming.pop_front();
-    if (change_bytes(piece.bytes, link.trouble) && protected_) {
+    if (change_bytes(piece.bytes, trouble) && protected_) {
       fail(to, asio::error::connection_aborted);
       send(other(to), Kind::kReset, {});
       continue;
     }
     accept_piece(to, std::move(piece));
   }
+  if (target.flow && target.incoming.empty()) target.flow->note_accepted();
 }
 
 void Connection::accept_piece(Side to, Piece piece) {
   End& target = end(to);
   fabric_.world_.mix(crc32c(as_bytes(piece.bytes)));
+  target.path->traffic.bytes_arrived += piece.bytes.size();
   if (piece.kind == Kind::kReset) return fail(to, asio::error::connection_reset);
   // Nobody there any more: the kernel answers with a reset.
   if (target.closed || target.vanished || !target.process->alive()) {
@@ -177,6 +230,7 @@ void Connection::accept_piece(Side to, Piece piece) {
 
 void Connection::fail(Side side, error_code failure) {
   End& mine = end(side);
+  stop_flow(other(side));
   if (mine.failure || mine.closed || !mine.process->alive()) return;
   ++fabric_.counts_.resets_seen;
   mine.failure = failure;
@@ -225,7 +279,10 @@ void Connection::reset_by(Side side) {
   send(other(side), Kind::kReset, {});
 }
 
-void Connection::vanish(Side side) { end(side).vanished = true; }
+void Connection::vanish(Side side) {
+  end(side).vanished = true;
+  stop_flow(other(side));
+}
 
 void Connection::reset_both() {
   fail(Side::kClient, asio::error::connection_reset);

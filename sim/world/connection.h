@@ -2,6 +2,8 @@
 // Connection: one simulated TCP connection, shared by its two sockets and by the events of its
 // pieces in flight. It owns bytes, never handlers: readers and writers wait in the operations of
 // their own process, and stale references are simply ignored.
+//
+// On a quick path each write travels as one piece. On a narrow or long path it goes through a Flow.
 
 #include <array>
 #include <deque>
@@ -18,8 +20,10 @@
 namespace dogfs::sim {
 
 class Fabric;
+class Flow;
 class Process;
 struct LinkTrouble;
+struct Path;
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
@@ -28,12 +32,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   Connection(Fabric& fabric, Process& client, Process& server, Address client_address,
              Address server_address);
+  ~Connection();
 
   // The application's calls (see Socket).
   void read(Side side, asio::mutable_buffer into, OperationRef op);
   void write(Side side, std::span<const asio::const_buffer> from, OperationRef op);
   size_t write_at_once(Side side, std::span<const asio::const_buffer> from);
   size_t room(Side side) const;
+  void limit_unsent(Side side, size_t bytes) { end(side).unsent_max = bytes; }
   void wait_for_room(Side side, OperationRef op);
   void close(Side side);
   // Completes, without an error, as soon as a read would; takes nothing.
@@ -44,6 +50,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void reset_by(Side side);
   // The side lost power: it takes no part any more.
   void vanish(Side side);
+  // One end has lost its address: no packet arrives any more.
+  void sever() { severed_ = true; }
   // Both ends see a reset (a middlebox, a failing cable).
   void reset_both();
   // From now on it carries TLS: a changed byte fails the record's check, and so the connection.
@@ -64,7 +72,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
     Kind kind;
     std::string bytes;
     Instant arrives;
-    bool queued = false;        // has had its turn at the link's bottlenecks
     size_t packets_passed = 0;  // of a lossy link
     uint32_t losses = 0;        // of the next packet
     Duration stuck{};           // for which that packet has been sent again
@@ -73,6 +80,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   struct End {
     Process* process;
     Address address;
+    Path* path;             // towards this end
     bool closed = false;    // by its application
     bool vanished = false;  // lost power
     error_code failure;     // what its application now sees instead of bytes
@@ -89,18 +97,27 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::deque<Piece> incoming;  // in flight towards this end
     Instant last_arrival{};
     bool retransmitting = false;
+    std::unique_ptr<Flow> flow;    // towards this end; null until the path needs it
+    std::optional<Kind> farewell;  // waits behind the bytes of the flow
+    size_t unsent_max = 0;         // of this end's writes
   };
 
-  // What a peer may have sent without its being read: the two socket buffers together.
+  // The unread bytes that a quick path holds: the two socket buffers together.
   static constexpr size_t kWindowBytes = 512 * 1024;
 
   End& end(Side side) { return ends_[static_cast<size_t>(side)]; }
   const End& end(Side side) const { return ends_[static_cast<size_t>(side)]; }
 
+  // The flow that takes bytes for that end now; null on a quick path.
+  Flow* flow_to(Side to) const;
+  void prepare_flow(Side to);
+  void take_from_flow(Side to, std::string bytes);
+  void stop_flow(Side to);
   void send(Side to, Kind kind, std::string bytes);
+  void dispatch(Side to, Piece piece);
   void arrive(Side to);
   // These three (connection_trouble.cc) concern the first piece in flight. True: it comes later.
-  bool waits_in_queue(Side to, const LinkTrouble& trouble);
+  bool is_held_back(Side to);
   bool waits_for_retransmission(Side to);
   void postpone(Side to, Instant until);
   // Returns whether it changed any.
@@ -116,6 +133,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Fabric& fabric_;
   std::array<End, 2> ends_;
   bool protected_ = false;
+  bool severed_ = false;
 };
 
 // One side of a connection, owned by the Stream of a process.
@@ -134,8 +152,10 @@ class ConnectionSocket final : public Socket {
   size_t write_at_once(std::span<const asio::const_buffer> from) override {
     return connection_->write_at_once(side_, from);
   }
-  // Written bytes are sent at once, so none count as unsent.
-  size_t room(size_t) override { return connection_->room(side_); }
+  size_t room(size_t unsent_max) override {
+    connection_->limit_unsent(side_, unsent_max);
+    return connection_->room(side_);
+  }
   void wait_for_room(OperationRef op) override { connection_->wait_for_room(side_, op); }
   void close() override { connection_->close(side_); }
   Address peer() const override { return connection_->address(Connection::other(side_)); }

@@ -1,4 +1,4 @@
-// What a Connection makes of a link that is narrow, loses packets or changes bytes. Each piece
+// What a Connection makes of a link that is cut, loses packets or changes bytes. Each piece
 // meets the link as it is when the piece's turn has come, so the end of a fault is felt at once.
 #include <algorithm>
 #include <cstddef>
@@ -8,21 +8,16 @@
 
 #include "sim/world/connection.h"
 #include "sim/world/fabric.h"
+#include "sim/world/flow.h"
 #include "sim/world/link_trouble.h"
+#include "sim/world/process.h"
 #include "sim/world/world.h"
 
 namespace dogfs::sim {
 namespace {
 
-// Connections take turns at a bottleneck, so a heartbeat does not wait for a whole shard.
-constexpr uint64_t kTurnsPerSecond = 200;
 // So many later packets make the receiver ask for a lost one at once (RFC 5681, 3.2).
 constexpr size_t kDuplicateAcks = 3;
-constexpr uint32_t kDoublingsMax = 9;
-
-size_t packets_in(size_t bytes) {
-  return std::max<size_t>(1, (bytes + kPacketBytes - 1) / kPacketBytes);
-}
 
 }  // namespace
 
@@ -32,40 +27,27 @@ void Connection::postpone(Side to, Instant until) {
                        [self = shared_from_this(), to] { self->arrive(to); });
 }
 
-bool Connection::waits_in_queue(Side to, const LinkTrouble& trouble) {
-  auto& incoming = end(to).incoming;
-  if (incoming.front().queued || incoming.front().bytes.empty()) return false;
-  uint64_t rate = UINT64_MAX;
-  for (const auto& bottleneck : trouble.bottlenecks)
-    rate = std::min(rate, bottleneck->bytes_per_second);
-  const size_t turn_bytes = std::max<uint64_t>(kPacketBytes, rate / kTurnsPerSecond);
-  if (std::string& bytes = incoming.front().bytes; bytes.size() > turn_bytes) {
-    Piece first{.kind = Kind::kBytes, .bytes = bytes.substr(0, turn_bytes), .arrives = {}};
-    bytes.erase(0, turn_bytes);
-    incoming.push_front(std::move(first));
+bool Connection::is_held_back(Side to) {
+  const End& target = end(to);
+  if (target.path->blocked) {
+    ++fabric_.counts_.pieces_held_back;
+    return true;
   }
-  Piece& piece = incoming.front();
-  piece.queued = true;
-  Instant through = fabric_.world_.now();
-  for (const auto& bottleneck : trouble.bottlenecks) {
-    const Duration takes(piece.bytes.size() * 1'000'000'000 / bottleneck->bytes_per_second);
-    bottleneck->busy_until = std::max(bottleneck->busy_until, fabric_.world_.now()) + takes;
-    through = std::max(through, bottleneck->busy_until);
+  if (target.path->drops_for_size(target.incoming.front().bytes.size())) {
+    ++fabric_.counts_.large_packets_lost;
+    return true;
   }
-  ++fabric_.counts_.pieces_queued;
-  postpone(to, through);
-  return true;
+  return severed_ || (target.vanished && !target.process->host_powered());
 }
 
 // A packet with enough others behind it is sent again after a round trip. Otherwise, and when that
 // packet is lost too, the sender's timer runs out, with backoff (RFC 6298, 5.5).
 bool Connection::waits_for_retransmission(Side to) {
   End& target = end(to);
-  const Process& sender = *end(other(to)).process;
-  const Fabric::Link& link = fabric_.link(sender, *target.process);
+  const Path& path = *target.path;
   Piece& piece = target.incoming.front();
   const size_t packets = packets_in(piece.bytes.size());
-  for (; piece.packets_passed < packets && !fabric_.loses_packet(link); ++piece.packets_passed) {
+  for (; piece.packets_passed < packets && !fabric_.loses_packet(path); ++piece.packets_passed) {
     piece.losses = 0;
     piece.stuck = {};
   }
@@ -76,8 +58,12 @@ bool Connection::waits_for_retransmission(Side to) {
     fail(other(to), asio::error::timed_out);
     return true;
   }
-  const size_t behind = packets - piece.packets_passed - 1 + target.incoming.size() - 1;
-  Duration wait = fabric_.round_trip(sender, *target.process);
+  size_t behind = packets - piece.packets_passed - 1 + target.incoming.size() - 1;
+  if (Flow* flow = flow_to(to)) {
+    behind += flow->travelling_bytes() / kPacketBytes;
+    flow->note_loss();
+  }
+  Duration wait = fabric_.round_trip(path, *end(other(to)).path);
   if (piece.stuck > 0s || behind < kDuplicateAcks)
     wait = (wait + kRetransmitAfter) * (int64_t{1} << std::min(piece.losses++, kDoublingsMax));
   piece.stuck += wait;

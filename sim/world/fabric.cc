@@ -2,6 +2,7 @@
 
 #include "core/base/check.h"
 #include "core/env/event.h"
+#include "core/env/name_cache.h"
 #include "sim/world/host.h"
 #include "sim/world/process.h"
 #include "sim/world/tls.h"
@@ -21,11 +22,14 @@ class ProcessListener final : public Listener {
   static constexpr size_t kBacklogMax = 128;
 
   ProcessListener(Fabric& fabric, Process& process, Address address)
-      : fabric_(fabric), address_(std::move(address)), state_(std::make_shared<State>(process)) {
-    fabric_.listeners_[address_] = this;
+      : fabric_(fabric),
+        address_(std::move(address)),
+        named_{process.host().name(), address_.port},
+        state_(std::make_shared<State>(process)) {
+    fabric_.listeners_[named_] = this;
   }
   ~ProcessListener() override {
-    const auto found = fabric_.listeners_.find(address_);
+    const auto found = fabric_.listeners_.find(named_);
     if (found != fabric_.listeners_.end() && found->second == this) fabric_.listeners_.erase(found);
     state_->stopped = true;
     state_->arrived.notify();
@@ -63,6 +67,7 @@ class ProcessListener final : public Listener {
 
   Fabric& fabric_;
   Address address_;
+  Address named_;
   std::shared_ptr<State> state_;
 };
 
@@ -70,6 +75,7 @@ class ProcessListener final : public Listener {
 struct Fabric::ConnectAttempt {
   Process& client;
   Address target;
+  std::string numeric;  // of the target
   OperationRef op;
   std::unique_ptr<Socket> socket;
   int tries = 0;
@@ -78,11 +84,31 @@ struct Fabric::ConnectAttempt {
 class ProcessNetwork final : public Network {
  public:
   ProcessNetwork(Fabric& fabric, Process& process)
-      : fabric_(fabric), process_(process), tls_(process) {}
+      : fabric_(fabric),
+        process_(process),
+        tls_(process),
+        names_(std::bind_front(&ProcessNetwork::look_up, this)) {}
+
+  bool knows(const std::string& host) const override {
+    return is_numeric(host) || names_.knows(host);
+  }
+
+  Task<Result<void>> resolve(std::string host) override {
+    if (!knows(host)) CO_TRY_VOID(co_await names_.find(process_.env(), host));
+    co_return Result<void>();
+  }
 
   Task<Result<Stream>> connect(Address address) override {
-    auto attempt =
-        std::make_shared<Fabric::ConnectAttempt>(Fabric::ConnectAttempt{process_, address, {}, {}});
+    std::string numeric = address.host;
+    if (!is_numeric(numeric)) {
+      const auto found = co_await names_.find(process_.env(), address.host);
+      if (!found)
+        co_return fail(Code::kUnavailable, "cannot connect to {}: {}", address.to_string(),
+                       found.error().message);
+      numeric = found->front();
+    }
+    auto attempt = std::make_shared<Fabric::ConnectAttempt>(
+        Fabric::ConnectAttempt{process_, address, numeric, {}, {}});
     std::string refused;
     try {
       co_await suspend(process_, [this, attempt](OperationRef op) {
@@ -106,11 +132,11 @@ class ProcessNetwork final : public Network {
   }
 
   Result<std::unique_ptr<Listener>> listen(Address address) override {
-    if (address.host != process_.host().name())
+    if (fabric_.host_at(address.host) != &process_.host())
       return fail(Code::kUnavailable, "{} is not an address of {}", address.to_string(),
                   process_.host().name());
     if (address.port == 0) address.port = fabric_.next_port_++;
-    if (fabric_.listeners_.contains(address))
+    if (fabric_.listeners_.contains({process_.host().name(), address.port}))
       return fail(Code::kExists, "{} is in use", address.to_string());
     return std::make_unique<ProcessListener>(fabric_, process_, std::move(address));
   }
@@ -118,9 +144,25 @@ class ProcessNetwork final : public Network {
   size_t connections_max() const override { return SIZE_MAX; }
 
  private:
+  bool is_numeric(const std::string& host) const { return fabric_.address_owners_.contains(host); }
+
+  NameCache::Collect look_up(const std::string& name, OperationRef op) {
+    const NameService service = fabric_.name_services_[process_.host_id()];
+    fabric_.counts_.lookups_slowed += service.delay > 0s ? 1 : 0;
+    fabric_.counts_.lookups_failed += service.down ? 1 : 0;
+    fabric_.world_.schedule(fabric_.world_.now() + service.delay, process_, op);
+    return [this, name, service]() -> NameCache::Answer {
+      if (service.down) return fail(Code::kUnavailable, "the name server does not answer");
+      const Host* host = fabric_.host_at(name);
+      if (host == nullptr) return fail(Code::kNotFound, "no host has this name");
+      return std::vector{fabric_.address_of(*host)};
+    };
+  }
+
   Fabric& fabric_;
   Process& process_;
   ModelledTls tls_;
+  NameCache names_;
 };
 
 Fabric::Fabric(World& world) : world_(world), random_(world.random("network")) {}
@@ -130,76 +172,113 @@ std::unique_ptr<Network> Fabric::attach(Process& process) {
   return std::make_unique<ProcessNetwork>(*this, process);
 }
 
-Fabric::Link& Fabric::link(const Process& from, const Process& to) {
-  const uint32_t source = from.host_id();
-  const uint32_t target = to.host_id();
-  if (source >= used_links_.size()) used_links_.resize(source + 1);
-  std::vector<Link*>& row = used_links_[source];
-  if (target >= row.size()) row.resize(target + 1);
-  if (row[target] == nullptr) row[target] = &links_[{source, target}];
-  return *row[target];
+Path& Fabric::path(uint32_t from_host, uint32_t to_host) {
+  const auto [place, is_new] = paths_.try_emplace({from_host, to_host});
+  if (is_new) {
+    place->second.from = from_host == to_host ? &loopback_ : &ports_[from_host];
+    place->second.to = from_host == to_host ? &loopback_ : &ports_[to_host];
+  }
+  return place->second;
 }
 
-Instant Fabric::arrival(const Process& from, const Process& to, size_t bytes) {
+Duration Fabric::draw_latency(const Path& used) {
   const auto spread = static_cast<uint64_t>((options_.latency_max - options_.latency_min).count());
   // Coarse steps, so that arrivals coincide and the schedule has something to choose.
   constexpr uint64_t kStep = 10'000;
-  Duration latency = options_.latency_min + Duration(random_.below(spread / kStep + 1) * kStep);
-  latency += Duration(bytes * 1'000'000'000 / options_.bytes_per_second);
-  if (Processor* sender = from.processor()) sender->sent(bytes);
-  const Link& used = link(from, to);
-  latency += used.distance;
-  if (used.extra > Duration(0)) ++counts_.pieces_slowed;
-  return world_.now() + latency + used.extra;
+  const Duration jitter(random_.below(spread / kStep + 1) * kStep);
+  return options_.latency_min + jitter + used.latency() + used.extra;
 }
 
-bool Fabric::loses_packet(const Link& used) {
+Instant Fabric::arrival(const Path& used, size_t bytes) {
+  if (used.extra > Duration(0)) ++counts_.pieces_slowed;
+  return world_.now() + draw_latency(used) +
+         Duration(bytes * 1'000'000'000 / options_.bytes_per_second);
+}
+
+bool Fabric::loses_packet(const Path& used) {
   const uint32_t rate = used.trouble.lost_per_million;
   if (rate == 0 || !random_.chance(rate, 1'000'000)) return false;
   ++counts_.packets_lost;
   return true;
 }
 
-Duration Fabric::round_trip(const Process& from, const Process& to) {
-  const Link& there = link(from, to);
-  const Link& back = link(to, from);
-  return options_.latency_min + options_.latency_max + there.distance + there.extra +
-         back.distance + back.extra;
+Duration Fabric::round_trip(const Path& there, const Path& back) const {
+  Duration sum = options_.latency_min + options_.latency_max;
+  for (const Path* way : {&there, &back})
+    sum += way->latency() + way->extra + way->backlog(world_.now());
+  return sum;
 }
 
 void Fabric::connect_step(std::shared_ptr<ConnectAttempt> attempt) {
-  Host* host = nullptr;
-  for (const auto& candidate : world_.hosts())
-    if (candidate->name() == attempt->target.host) host = candidate.get();
-  if (host == nullptr) return attempt->client.complete(attempt->op, asio::error::host_not_found);
-  const uint32_t from = attempt->client.host_id();
-  auto answer = [this, attempt, host, from] {
+  const Host& host = *world_.hosts()[address_owners_.at(attempt->numeric) - 1];
+  const Path& there = path(attempt->client.host_id(), host.id());
+  const Path& back = path(host.id(), attempt->client.host_id());
+  auto answer = [this, attempt, &host, &there, &back] {
     if (!attempt->client.pending(attempt->op)) return;
-    const bool lost = links_[{from, host->id()}].blocked || links_[{host->id(), from}].blocked ||
-                      !host->powered();
-    if (lost || loses_packet(links_[{from, host->id()}]) ||
-        loses_packet(links_[{host->id(), from}])) {
-      counts_.connects_blocked += lost ? 1 : 0;
-      if (++attempt->tries >= kConnectTriesMax)
-        return attempt->client.complete(attempt->op, asio::error::timed_out);
-      return world_.after(kConnectRetransmit, [this, attempt] { connect_step(attempt); });
-    }
-    const auto found = listeners_.find(attempt->target);
-    if (found == listeners_.end() || found->second->full())
-      return attempt->client.complete(attempt->op, asio::error::connection_refused);
-    ProcessListener& listener = *found->second;
-    const Address client_address{attempt->client.host().name(), next_port_++};
-    auto connection = std::make_shared<Connection>(*this, attempt->client, listener.process(),
-                                                   client_address, attempt->target);
-    if (tls_ports_.contains(attempt->target.port)) connection->protect();
-    remember(connection);
-    attempt->socket = std::make_unique<ConnectionSocket>(connection, Connection::Side::kClient);
-    listener.add(connection);
-    attempt->client.complete(attempt->op, {});
+    const bool stale = attempt->numeric != address_of(host);
+    const bool cut = there.blocked || back.blocked || !host.powered();
+    if (!stale && !cut && !loses_packet(there) && !loses_packet(back))
+      return establish(*attempt, host);
+    counts_.connects_blocked += cut ? 1 : 0;
+    counts_.stale_connects += stale ? 1 : 0;
+    if (++attempt->tries >= kConnectTriesMax)
+      return attempt->client.complete(attempt->op, asio::error::timed_out);
+    world_.after(kConnectRetransmit, [this, attempt] { connect_step(attempt); });
   };
-  const Duration latency = options_.latency_min + Duration(random_.below(8) * 10'000) +
-                           links_[{from, host->id()}].distance;
-  world_.after(2 * latency + links_[{from, host->id()}].extra, std::move(answer));
+  Duration takes = 2 * (options_.latency_min + Duration(random_.below(8) * 10'000));
+  for (const Path* way : {&there, &back})
+    takes += way->latency() + way->extra + way->backlog(world_.now());
+  world_.after(takes, std::move(answer));
+}
+
+void Fabric::establish(ConnectAttempt& attempt, const Host& host) {
+  const auto found = listeners_.find({host.name(), attempt.target.port});
+  if (found == listeners_.end() || found->second->full() ||
+      host_at(found->second->address().host) != &host)
+    return attempt.client.complete(attempt.op, asio::error::connection_refused);
+  ProcessListener& listener = *found->second;
+  const Address client_address{attempt.client.host().name(), next_port_++};
+  auto connection = std::make_shared<Connection>(*this, attempt.client, listener.process(),
+                                                 client_address, attempt.target);
+  if (tls_ports_.contains(attempt.target.port)) connection->protect();
+  remember(connection);
+  attempt.socket = std::make_unique<ConnectionSocket>(connection, Connection::Side::kClient);
+  listener.add(connection);
+  attempt.client.complete(attempt.op, {});
+}
+
+std::string Fabric::address_of(const Host& host) {
+  std::string& address = addresses_[host.id()];
+  if (address.empty()) {
+    const size_t number = address_owners_.size() + 1;
+    address = fmt::format("10.{}.{}.{}", 64 + (number >> 16), (number >> 8) % 256, number % 256);
+    address_owners_[address] = host.id();
+  }
+  return address;
+}
+
+void Fabric::change_address(const Host& host) {
+  ++counts_.addresses_changed;
+  addresses_[host.id()].clear();
+  for (const auto& weak : connections_) {
+    const auto connection = weak.lock();
+    if (!connection) continue;
+    for (const auto side : {Connection::Side::kClient, Connection::Side::kServer})
+      if (connection->process(side).host_id() == host.id()) connection->sever();
+  }
+}
+
+Host* Fabric::host_at(const std::string& address) const {
+  if (const auto owner = address_owners_.find(address); owner != address_owners_.end())
+    return addresses_.at(owner->second) == address ? world_.hosts()[owner->second - 1].get()
+                                                   : nullptr;
+  for (const auto& host : world_.hosts())
+    if (host->name() == address) return host.get();
+  return nullptr;
+}
+
+void Fabric::set_name_service(const Host& asker, NameService service) {
+  name_services_[asker.id()] = service;
 }
 
 void Fabric::remember(const std::shared_ptr<Connection>& connection) {
@@ -238,11 +317,11 @@ void Fabric::powered_on(const Host& host) {
 }
 
 void Fabric::block(const Host& from, const Host& to) {
-  if (!std::exchange(links_[{from.id(), to.id()}].blocked, true)) ++counts_.partitions;
+  if (!std::exchange(path(from.id(), to.id()).blocked, true)) ++counts_.partitions;
 }
 
 void Fabric::unblock(const Host& from, const Host& to) {
-  if (std::exchange(links_[{from.id(), to.id()}].blocked, false)) unblocked(from.id(), to.id());
+  if (std::exchange(path(from.id(), to.id()).blocked, false)) unblocked(from.id(), to.id());
 }
 
 void Fabric::unblocked(uint32_t from_host, uint32_t to_host) {
@@ -258,15 +337,36 @@ void Fabric::unblocked(uint32_t from_host, uint32_t to_host) {
 
 void Fabric::clog(const Host& from, const Host& to, Duration extra) {
   if (extra > Duration(0)) ++counts_.clogs;
-  links_[{from.id(), to.id()}].extra = extra;
+  path(from.id(), to.id()).extra = extra;
 }
 
-void Fabric::set_distance(const Host& from, const Host& to, Duration distance) {
-  links_[{from.id(), to.id()}].distance = distance;
+void Fabric::set_distance(const Host& from, const Host& to, Duration distance,
+                          std::shared_ptr<Bottleneck> trunk) {
+  Path& changed = path(from.id(), to.id());
+  changed.distance = distance;
+  changed.trunk = std::move(trunk);
+}
+
+void Fabric::set_link(const Host& host, const HostLink& link) {
+  HostPort& port = ports_[host.id()];
+  port.up.bytes_per_second = link.up_bytes_per_second;
+  port.down.bytes_per_second = link.down_bytes_per_second;
+  port.up.queue = port.down.queue = link.queue;
+  port.latency = link.latency;
+}
+
+HostLink Fabric::link_of(const Host& host) {
+  const HostPort& port = ports_[host.id()];
+  return {port.up.bytes_per_second, port.down.bytes_per_second, port.latency, port.up.queue};
 }
 
 void Fabric::set_trouble(const Host& from, const Host& to, LinkTrouble trouble) {
-  links_[{from.id(), to.id()}].trouble = std::move(trouble);
+  const LinkTrouble before = std::exchange(path(from.id(), to.id()).trouble, std::move(trouble));
+  if (before.packet_bytes_max > 0) unblocked(from.id(), to.id());
+}
+
+PathTraffic Fabric::traffic(const Host& from, const Host& to) {
+  return path(from.id(), to.id()).traffic;
 }
 
 bool Fabric::reset_one(Random& random) {
@@ -281,10 +381,11 @@ bool Fabric::reset_one(Random& random) {
 }
 
 void Fabric::heal() {
-  for (auto& [pair, state] : links_) {
+  name_services_.clear();
+  for (auto& [pair, state] : paths_) {
     state.extra = {};
-    state.trouble = {};
-    if (std::exchange(state.blocked, false)) unblocked(pair.first, pair.second);
+    const bool dropped = std::exchange(state.trouble, {}).packet_bytes_max > 0;
+    if (std::exchange(state.blocked, false) || dropped) unblocked(pair.first, pair.second);
   }
 }
 

@@ -6,6 +6,7 @@
 // arrives after it heals, unless the connection timed out before.
 //
 // Faults are set per directed pair of hosts, so a partition may have one direction or both.
+// ../README.md describes links, queues, names and addresses.
 
 #include <cstdint>
 #include <functional>
@@ -21,6 +22,7 @@
 #include "core/env/network.h"
 #include "sim/world/connection.h"
 #include "sim/world/link_trouble.h"
+#include "sim/world/path.h"
 
 namespace dogfs::sim {
 
@@ -43,9 +45,19 @@ struct NetworkFaultCounts {
   uint64_t packets_lost = 0, pieces_queued = 0, packets_changed = 0;
   uint64_t resets = 0, resets_seen = 0;
   uint64_t timeouts = 0;
+  uint64_t queue_overflows = 0, large_packets_lost = 0;
+  uint64_t lookups_slowed = 0, lookups_failed = 0;
+  uint64_t addresses_changed = 0, stale_connects = 0;
+};
+
+// How the name server treats the look-ups of one host.
+struct NameService {
+  Duration delay{};
+  bool down = false;  // look-ups fail, after the delay
 };
 
 // Bytes that a process hands to its connection, and when they arrive unless the link is `blocked`.
+// Queues, a congestion window and losses may make them later.
 struct Transmission {
   uint32_t from_host = 0;
   uint32_t to_host = 0;
@@ -68,18 +80,31 @@ class Fabric {
   void unblock(const Host& from, const Host& to);
   // Every piece from `from` to `to` takes this much longer, until cleared with zero.
   void clog(const Host& from, const Host& to, Duration extra);
-  // The same for good: no fault, but the way between two sites.
-  void set_distance(const Host& from, const Host& to, Duration distance);
+  // The same for good: no fault, but the way between two sites. Paths may share a `trunk`.
+  void set_distance(const Host& from, const Host& to, Duration distance,
+                    std::shared_ptr<Bottleneck> trunk = nullptr);
+  // No fault either. Connections within the host do not use its link.
+  void set_link(const Host& host, const HostLink& link);
+  HostLink link_of(const Host& host);
+  void set_name_service(const Host& asker, NameService service);
+  // The numeric address that the host's name stands for now. It needs no look-up.
+  std::string address_of(const Host& host);
+  // The name follows, and so do listeners on the name. The old address and its connections go
+  // silent.
+  void change_address(const Host& host);
+  // By its name or its present address; null if there is none.
+  Host* host_at(const std::string& address) const;
   // Replaces what the link from `from` to `to` does to packets.
   void set_trouble(const Host& from, const Host& to, LinkTrouble trouble);
   // Connections to this port stand for HTTPS, although they make no handshake.
   void count_as_tls(uint16_t port) { tls_ports_.insert(port); }
   // Resets one connection at random (both ends see it); false if there is none.
   bool reset_one(Random& random);
-  // Heals all links.
+  // Heals all links and the name server.
   void heal();
 
   const NetworkFaultCounts& counts() const { return counts_; }
+  PathTraffic traffic(const Host& from, const Host& to);
 
   // For processes: their view of the network, and what becomes of their connections when they die.
   std::unique_ptr<Network> attach(Process& process);
@@ -91,25 +116,21 @@ class Fabric {
 
  private:
   friend class Connection;
+  friend class Flow;
   friend class ProcessNetwork;
   friend class ProcessListener;
   friend class ConnectionSocket;
 
-  struct Link {
-    Duration distance{};
-    bool blocked = false;
-    Duration extra{};
-    LinkTrouble trouble;
-  };
   struct ConnectAttempt;
 
-  Link& link(const Process& from, const Process& to);
-  bool blocked(const Process& from, const Process& to) { return link(from, to).blocked; }
-  // When a piece of `bytes` that leaves now arrives.
-  Instant arrival(const Process& from, const Process& to, size_t bytes);
-  bool loses_packet(const Link& used);
-  Duration round_trip(const Process& from, const Process& to);
+  Path& path(uint32_t from_host, uint32_t to_host);
+  Duration draw_latency(const Path& used);
+  // When a piece of `bytes` that leaves now arrives, if it meets no queue.
+  Instant arrival(const Path& used, size_t bytes);
+  bool loses_packet(const Path& used);
+  Duration round_trip(const Path& there, const Path& back) const;
   void connect_step(std::shared_ptr<ConnectAttempt> attempt);
+  void establish(ConnectAttempt& attempt, const Host& host);
   void unblocked(uint32_t from_host, uint32_t to_host);
   void remember(const std::shared_ptr<Connection>& connection);
 
@@ -118,10 +139,15 @@ class Fabric {
   Random random_;
   NetworkFaultCounts counts_;
   std::function<void(const Transmission&)> sent_;
-  std::map<std::pair<uint32_t, uint32_t>, Link> links_;
-  std::vector<std::vector<Link*>> used_links_;  // by the ids of both hosts; null: not looked up yet
+  // These four are by the ids of hosts.
+  std::map<std::pair<uint32_t, uint32_t>, Path> paths_;
+  std::map<uint32_t, HostPort> ports_;
+  std::map<uint32_t, NameService> name_services_;
+  std::map<uint32_t, std::string> addresses_;
+  std::map<std::string, uint32_t> address_owners_;  // former ones, too
+  HostPort loopback_;
   std::set<uint16_t> tls_ports_;
-  std::map<Address, class ProcessListener*> listeners_;
+  std::map<Address, class ProcessListener*> listeners_;  // by the names of their hosts
   std::vector<std::weak_ptr<Connection>> connections_;
   uint16_t next_port_ = 40'000;
 };

@@ -48,10 +48,10 @@ class World final : public Scheduler {
   Host& add_host(std::string name, const HostOptions& options);
   Host& host(std::string_view name);
   const std::vector<std::unique_ptr<Host>>& hosts() const { return hosts_; }
-  // Called for each new process of any host, before its main.
-  void on_boot(std::function<void(Host&, Env&)> prepare) { prepare_ = std::move(prepare); }
+  // Each of these is called for each new process of any host, before its main.
+  void on_boot(std::function<void(Host&, Env&)> prepare) { prepare_.push_back(std::move(prepare)); }
   void prepare(Host& host, Env& env) const {
-    if (prepare_) prepare_(host, env);
+    for (const auto& each : prepare_) each(host, env);
   }
   Fabric& fabric() { return *fabric_; }
   Trace& trace() { return trace_; }
@@ -145,7 +145,7 @@ class World final : public Scheduler {
   std::priority_queue<Event> heap_;
   std::vector<Event> ready_;
   Owner* running_ = nullptr;
-  std::function<void(Host&, Env&)> prepare_;
+  std::vector<std::function<void(Host&, Env&)>> prepare_;
   std::function<void(const Host&)> life_changed_;
   std::function<void(uint32_t host)> event_ran_;
   std::multimap<Instant, std::function<void()>> looks_;

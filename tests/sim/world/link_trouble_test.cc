@@ -107,16 +107,14 @@ TEST_CASE("a connection whose packets are all lost times out") {
   CHECK(scene.transfers[0].received.empty());
 }
 
-TEST_CASE("connections share a narrow link, and a short message does not wait for a long one") {
+TEST_CASE("connections share a narrow link") {
   const auto narrow = std::make_shared<Bottleneck>(Bottleneck{.bytes_per_second = 100'000});
-  TroubledTransfers scene({100'000, 100'000, 100}, {.bottlenecks = {narrow}});
+  TroubledTransfers scene({100'000, 100'000}, {.bottlenecks = {narrow}});
   scene.world.run_for(5s);
-  for (const size_t i : {0U, 1U}) {
-    CHECK(scene.transfers[i].received == scene.transfers[i].sent);
-    CHECK(scene.took(i) > 1950ms);
-    CHECK(scene.took(i) < 2050ms);
-  }
-  CHECK(scene.took(2) < 50ms);
+  for (const auto& transfer : scene.transfers) CHECK(transfer.received == transfer.sent);
+  const Duration both = std::max(scene.took(0), scene.took(1));
+  CHECK(both > 2090ms);  // with the headers
+  CHECK(both < 2500ms);
 }
 
 TEST_CASE("a link changes one byte of a packet, and TLS delivers none of them") {

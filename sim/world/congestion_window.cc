@@ -1,0 +1,89 @@
+#include "sim/world/congestion_window.h"
+
+#include <algorithm>
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint64_t kKeptAfterLossPercent = 70;
+constexpr uint64_t kRenoGrowthPercent = 53;  // of a packet in each round trip
+constexpr uint64_t kDelayEndsSlowStartFrom = 16 * kPacketBytes;
+
+// CUBIC's distance from its plateau: 0.4 packets times the cube of the seconds.
+int64_t cubic_bytes(Duration from_plateau) {
+  const int64_t ms = std::clamp<Duration>(from_plateau, -100s, 100s) / 1ms;
+  return ms * ms * ms * int64_t{kPacketBytes} / 2'500'000'000;
+}
+
+Duration cubic_time(uint64_t bytes) {
+  Duration time{};
+  for (Duration step = 64s; step >= 1ms; step /= 2)
+    if (cubic_bytes(time + step) < static_cast<int64_t>(bytes)) time += step;
+  return time;
+}
+
+}  // namespace
+
+void CongestionWindow::note_flight(uint64_t bytes) {
+  round_.flight_max = std::max(round_.flight_max, bytes);
+}
+
+void CongestionWindow::acknowledge(uint64_t bytes, Instant sent, Instant now) {
+  trip_min_ = std::min(trip_min_, now - sent);
+  round_.trip_min = std::min(round_.trip_min, now - sent);
+  if (sent >= round_.began) end_round(now);
+  if (sent < reduced_) return;
+  const uint64_t used = std::max(round_.flight_max, last_flight_max_);
+  if (bytes_ < threshold_)
+    bytes_ = std::max(bytes_, std::min({bytes_ + bytes, 2 * used, threshold_}));
+  else if (used + kPacketBytes >= bytes_ * 3 / 4)
+    avoid_congestion(bytes, now);
+  else
+    plateau_at_.reset();
+}
+
+// HyStart: a queue that lasts for a whole round shows that the path is full.
+void CongestionWindow::end_round(Instant now) {
+  const Duration tolerated = std::clamp<Duration>(trip_min_ / 8, 4ms, 16ms);
+  if (bytes_ >= kDelayEndsSlowStartFrom && round_.trip_min > trip_min_ + tolerated)
+    threshold_ = std::min(threshold_, bytes_);
+  last_flight_max_ = round_.flight_max;
+  round_ = {.began = now};
+}
+
+void CongestionWindow::avoid_congestion(uint64_t acknowledged, Instant now) {
+  if (!plateau_at_) {
+    plateau_ = std::max(plateau_, bytes_);
+    plateau_at_ = now + cubic_time(plateau_ - bytes_);
+    reno_bytes_ = bytes_;
+  }
+  reno_bytes_ += acknowledged * kPacketBytes * kRenoGrowthPercent / 100 / bytes_;
+  const int64_t cubic =
+      static_cast<int64_t>(plateau_) + cubic_bytes(now + trip_min_ - *plateau_at_);
+  const auto wanted = static_cast<uint64_t>(std::max(cubic, static_cast<int64_t>(reno_bytes_)));
+  bytes_ += (std::clamp(wanted, bytes_, bytes_ * 3 / 2) - bytes_) * acknowledged / bytes_;
+}
+
+void CongestionWindow::lose(Instant sent, Instant now) {
+  if (sent < reduced_) return;
+  reduced_ = now;
+  // A sender that loses before its last plateau makes room for newer connections.
+  plateau_ = bytes_ < plateau_ ? bytes_ * (100 + kKeptAfterLossPercent) / 200 : bytes_;
+  plateau_at_.reset();
+  bytes_ = threshold_ = std::max(2 * kPacketBytes, bytes_ * kKeptAfterLossPercent / 100);
+}
+
+void CongestionWindow::time_out(Instant sent, Instant now) {
+  if (bytes_ > kPacketBytes) lose(sent, now);
+  bytes_ = kPacketBytes;
+}
+
+void CongestionWindow::restart(Duration idle, Duration timeout) {
+  if (idle <= timeout) return;
+  threshold_ = std::max(threshold_, bytes_ * 3 / 4);
+  plateau_at_.reset();
+  const int64_t halvings = std::min<int64_t>(idle / timeout, 32);
+  bytes_ = std::max(bytes_ >> halvings, std::min(bytes_, kInitialBytes));
+}
+
+}  // namespace dogfs::sim

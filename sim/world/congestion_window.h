@@ -1,0 +1,52 @@
+#pragma once
+// CongestionWindow: how many bytes a TCP sender may have in flight, as in Linux with CUBIC
+// (RFC 9438). Slow start ends at a loss, or when the round trip grows. Pure; owned by a Flow.
+
+#include <cstdint>
+#include <optional>
+
+#include "core/base/time.h"
+#include "sim/world/link_trouble.h"
+
+namespace dogfs::sim {
+
+class CongestionWindow {
+ public:
+  static constexpr uint64_t kInitialBytes = 10 * kPacketBytes;
+
+  uint64_t bytes() const { return bytes_; }
+
+  // A window grows only while the sender uses it.
+  void note_flight(uint64_t bytes);
+  // `sent`: when these bytes left.
+  void acknowledge(uint64_t bytes, Instant sent, Instant now);
+  // The losses of one round trip count once.
+  void lose(Instant sent, Instant now);
+  // The same for a loss that only the sender's timer has found.
+  void time_out(Instant sent, Instant now);
+  // Halves the window for each `timeout` in which nothing was sent (RFC 2861).
+  void restart(Duration idle, Duration timeout);
+
+ private:
+  // Of the time until a packet that was sent in it is acknowledged.
+  struct Round {
+    Instant began{};
+    Duration trip_min = Duration::max();
+    uint64_t flight_max = 0;
+  };
+
+  void end_round(Instant now);
+  void avoid_congestion(uint64_t acknowledged, Instant now);
+
+  uint64_t bytes_ = kInitialBytes;
+  uint64_t threshold_ = UINT64_MAX;  // of slow start
+  uint64_t plateau_ = 0;             // the window at the last loss
+  uint64_t reno_bytes_ = 0;          // the window that Reno would have
+  std::optional<Instant> plateau_at_;
+  Instant reduced_ = Instant::min();
+  Duration trip_min_ = Duration::max();
+  Round round_;
+  uint64_t last_flight_max_ = 0;
+};
+
+}  // namespace dogfs::sim
