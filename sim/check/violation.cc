@@ -47,6 +47,8 @@ std::string_view oracle_name(Oracle oracle) {
     case Oracle::kLockout: return "lockout";
     case Oracle::kLiveness: return "liveness";
     case Oracle::kService: return "service";
+    case Oracle::kWire: return "wire";
+    case Oracle::kDataPath: return "data_path";
     case Oracle::kBackground: return "background";
     case Oracle::kFalseAlarm: return "false_alarm";
     case Oracle::kSituation: return "situation";
@@ -101,6 +103,8 @@ std::string_view broken_promise(Oracle oracle) {
     case Oracle::kLockout: return "somebody with the right stayed locked out";
     case Oracle::kLiveness: return "the cluster did not make progress in time";
     case Oracle::kService: return "clients were not served well enough";
+    case Oracle::kWire: return "a transfer wasted the network, or was given up while it moved";
+    case Oracle::kDataPath: return "the status was wrong about a port that drops large packets";
     case Oracle::kBackground: return "background work grew with the stored rows";
     case Oracle::kFalseAlarm: return "a sound leader handed over as if it were slow";
     case Oracle::kSituation: return "the scenario did not reach the situation that it is about";

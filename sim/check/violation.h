@@ -59,6 +59,8 @@ enum class Oracle : uint8_t {
   kLockout,              // nobody with the right stays locked out
   kLiveness,             // progress once the faults stop
   kService,              // clients suffer no more than the limits allow
+  kWire,                 // few bytes cross the network in vain, and moving ones are not given up
+  kDataPath,             // the status names a port that drops large packets, and no other
   kBackground,           // turns are short, and rows that only wait cost no work
   kFalseAlarm,           // without a fault no leader hands over for slowness
   kSituation,            // a scenario reaches the situation that it is about

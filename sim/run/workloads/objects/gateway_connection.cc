@@ -10,7 +10,6 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr Duration kGatewayAnswersWithin = 30s;
 constexpr size_t kHeadPiece = 4 << 10;
 constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
@@ -47,7 +46,7 @@ Task<Result<nodes::S3Answer>> GatewayConnection::ask(nodes::S3Request request,
                                                      std::optional<nodes::AccessKey> key,
                                                      Duration pause) {
   if (!stream_) {
-    auto stream = co_await within(env_, kGatewayAnswersWithin, env_.network().connect(gateway_));
+    auto stream = co_await within(env_, patience_, env_.network().connect(gateway_));
     if (!stream) co_return fail(Code::kUnavailable, "{}", stream.error().message);
     stream_.emplace(*std::move(stream));
     received_.clear();
@@ -65,7 +64,7 @@ Task<Result<nodes::S3Answer>> GatewayConnection::ask(nodes::S3Request request,
 Task<Result<nodes::S3Answer>> GatewayConnection::exchange(std::string head,
                                                           nodes::S3Request request,
                                                           Duration pause) {
-  const Deadline deadline(env_, *stream_, kGatewayAnswersWithin);
+  const Deadline deadline(env_, *stream_, patience_);
   const size_t size = request.body.size();
   const size_t first = pause > 0s ? size / 2 : size;
   CO_TRY_VOID(co_await send(Buffer::take(std::move(head))));
@@ -84,6 +83,7 @@ Task<Result<nodes::S3Answer>> GatewayConnection::exchange(std::string head,
   const auto length =
       static_cast<size_t>(http::parse_integer(answer.headers.get("content-length")).value_or(0));
   if (pause > 0s) co_await env_.sleep(pause);
+  received_.reserve(length);
   while (received_.size() < length)
     CO_TRY_VOID(co_await receive(std::min<size_t>(length - received_.size(), 64 * kHeadPiece)));
   answer.body = std::exchange(received_, {});

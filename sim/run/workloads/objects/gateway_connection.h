@@ -12,7 +12,9 @@ namespace dogfs::sim {
 
 class GatewayConnection {
  public:
-  GatewayConnection(Env& env, Address gateway) : env_(env), gateway_(std::move(gateway)) {}
+  // `patience` is for a whole request with its answer.
+  GatewayConnection(Env& env, Address gateway, Duration patience = 30s)
+      : env_(env), gateway_(std::move(gateway)), patience_(patience) {}
 
   // With a `pause`, it rests in the middle of the request's body, or else before the answer's.
   // kUnavailable: nothing was sent; kUnknown: no whole answer came.
@@ -27,6 +29,7 @@ class GatewayConnection {
 
   Env& env_;
   const Address gateway_;
+  const Duration patience_;
   std::optional<Stream> stream_;
   std::string received_;
 };

@@ -1,0 +1,96 @@
+// The drills of the wire oracle: transfers over a narrow link, and reads beside a near replica.
+#include <array>
+#include <utility>
+
+#include "sim/run/faults/drawn_faults.h"
+#include "sim/run/runner/drills/drill.h"
+#include "sim/run/runner/network/wire_stage.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr uint64_t kBytesInMegabit = 125'000;
+
+WireCluster draw_wire_cluster(Random& random, bool secure) {
+  const ClusterShape shape = draw_drill_shape(random, secure);
+  return {
+      .metadata = shape.metadata, .chunk = shape.chunk, .policy = shape.policy, .secure = secure};
+}
+
+HostLink draw_client_link(Random& random) {
+  constexpr std::array<uint64_t, 5> kMegabits = {2, 4, 10, 30, 100};
+  const auto rate = [&] { return kMegabits.at(random.below(kMegabits.size())) * kBytesInMegabit; };
+  return {.up_bytes_per_second = rate(),
+          .down_bytes_per_second = rate(),
+          .latency = draw_duration(random, 1ms, random.chance(1, 4) ? 250ms : 40ms),
+          .queue = draw_duration(random, 30ms, random.chance(1, 4) ? 1000ms : 200ms)};
+}
+
+HostLink client_link_in(const NetworkShape& network) {
+  const uint64_t rate = network.client_bits_per_second / 8;
+  return {rate, rate, (network.client_round_trip + network.site_round_trip) / 2, network.queue};
+}
+
+// A large file takes several reads of each shard. The others are too long for a pack.
+WireTransfer draw_wire_transfer(Random& random, bool puts, bool many) {
+  WireTransfer transfer{.by = static_cast<MovedBy>(random.below(3)), .puts = puts};
+  transfer.files = transfer.at_once = many ? static_cast<uint32_t>(random.between(3, 6)) : 1;
+  transfer.file_bytes =
+      limits::kKiB * (many ? random.between(1100, 1600) : random.between(4096, 7000));
+  transfer.warm_ups = static_cast<uint32_t>(random.below(2));
+  return transfer;
+}
+
+}  // namespace
+
+RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape> network,
+                         const RunOptions& options) {
+  Random random = Random(seed).fork("wire drill");
+  WireStage stage(seed, draw_wire_cluster(random, secure), options);
+  const WirePlace steady{.link = network ? client_link_in(*network) : draw_client_link(random)};
+  // Requests that were sized for the wide link outlast their limits on the narrow link.
+  WirePlace narrowing{.link = steady.link, .later_link = steady.link};
+  narrowing.link.up_bytes_per_second = narrowing.link.down_bytes_per_second = 100 * kBytesInMegabit;
+  narrowing.later_link->up_bytes_per_second = narrowing.later_link->down_bytes_per_second =
+      2 * kBytesInMegabit;
+  const std::pair<WirePlace, WireTransfer> steps[] = {
+      {steady, draw_wire_transfer(random, false, false)},
+      {steady, draw_wire_transfer(random, false, true)},
+      {narrowing, draw_wire_transfer(random, false, random.chance(1, 2))},
+      {random.chance(1, 3) ? narrowing : steady,
+       draw_wire_transfer(random, true, random.chance(1, 2))}};
+  if (!stage.start()) return stage.drill().result();
+  for (const auto& [place, transfer] : steps) {
+    check_wire(stage.transfer(place, transfer), stage.drill().violations());
+    ++stage.drill().tally()["wire_transfers"];
+  }
+  return stage.drill().result();
+}
+
+RunResult run_sites_drill(uint64_t seed, bool secure, const RunOptions& options) {
+  Random random = Random(seed).fork("sites drill");
+  const auto sites = static_cast<uint32_t>(random.between(2, 3));
+  WireStage stage(
+      seed,
+      {.metadata = 1, .chunk = sites, .policy = fmt::format("rep-{}", sites), .secure = secure},
+      options);
+  if (!stage.start()) return stage.drill().result();
+  // The stored order of the replicas cannot suit the clients of all sites.
+  for (Host* near : stage.drill().cluster().chunk()) {
+    WirePlace place{.afar = stage.drill().cluster().chunk(),
+                    .distance = draw_duration(random, 5ms, 60ms)};
+    std::erase(place.afar, near);
+    const uint64_t bytes = limits::kKiB * (random.chance(1, 2) ? random.between(64, 256) : 1100);
+    const WireRecord record = stage.transfer(place, {.by = static_cast<MovedBy>(random.below(3)),
+                                                     .files = 4,
+                                                     .file_bytes = bytes,
+                                                     .warm_ups = 3,
+                                                     .warm_up_bytes = bytes});
+    check_wire(record, stage.drill().violations());
+    check_near_reads(record, stage.drill().violations());
+    ++stage.drill().tally()["wire_near_reads"];
+  }
+  return stage.drill().result();
+}
+
+}  // namespace dogfs::sim

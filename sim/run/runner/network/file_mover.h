@@ -1,0 +1,33 @@
+#pragma once
+// The three interfaces through which a program stores or fetches a whole file. Gateway and mount
+// run in the program's own process, with the product's defaults. Node code.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "core/base/buffer.h"
+#include "core/env/env.h"
+#include "nodes/client/api/options.h"
+
+namespace dogfs::sim {
+
+enum class MovedBy : uint8_t { kClient, kGateway, kMount };
+
+inline constexpr std::string_view kMovedDirectory = "/moved";  // of all files; also a bucket
+
+class FileMover {
+ public:
+  virtual ~FileMover() = default;
+  virtual Task<Result<void>> put(std::string name, Buffer bytes) = 0;
+  // Whether the file has these bytes.
+  virtual Task<Result<bool>> get(std::string name, Buffer expected) = 0;
+};
+
+using MoverWork = std::function<Task<Result<void>>(FileMover&)>;
+// Starts the interface, awaits the work, and stops the interface. A gateway listens on `gateway`.
+Task<Result<void>> with_mover(Env& env, MovedBy by, nodes::ClientOptions options, Address gateway,
+                              MoverWork work);
+
+}  // namespace dogfs::sim

@@ -1,0 +1,50 @@
+#pragma once
+// The simulator's side of `dogfs bench network`: one piece of work by a client behind a link, on a
+// new secure cluster with the product's defaults. Gateway and mount run beside the client.
+
+#include <cstdint>
+#include <string>
+
+#include "core/base/error.h"
+#include "core/base/time.h"
+
+namespace dogfs::sim {
+
+// Native transfers and the stat begin without connections, as a command does. Gateway, mount and
+// the small transfers, which have 64 KiB, are connected.
+enum class NetworkWork : uint8_t {
+  kPlainTcp,
+  kGet,
+  kPut,
+  kGetPhotos,
+  kPutPhotos,
+  kS3Get,
+  kS3Put,
+  kMountRead,
+  kMountWrite,
+  kFreshStat,
+  kSmallGet,
+  kSmallPut
+};
+
+struct NetworkRun {
+  uint64_t bytes_per_second = 0;  // of the client's link, each way, with headers
+  Duration round_trip{};
+  Duration queue = 100ms;
+  uint64_t large_bytes = 0;
+  uint32_t photos = 0;
+  uint64_t photo_bytes = 0;
+  uint32_t chunk_servers = 3;
+  std::string policy = "rs-2-1";
+};
+
+struct NetworkFigure {
+  Duration time{};
+  uint64_t bytes_sent = 0;  // by the client, without headers
+  uint64_t bytes_received = 0;
+};
+
+// kInvalid: there is no such policy; kUnavailable: the work failed.
+Result<NetworkFigure> simulate_network(const NetworkRun& run, NetworkWork work);
+
+}  // namespace dogfs::sim

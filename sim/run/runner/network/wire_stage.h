@@ -1,0 +1,78 @@
+#pragma once
+// WireStage: a faultless cluster with the product's defaults, and clients behind a link whose
+// traffic is measured. Each measurement has a new host, and runs the world until it has ended.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/check/wire.h"
+#include "sim/run/runner/drills/drill_stage.h"
+#include "sim/run/runner/network/file_mover.h"
+#include "sim/run/runner/network/wire_meter.h"
+#include "sim/world/path.h"
+
+namespace dogfs::sim {
+
+struct WireCluster {
+  uint32_t metadata = 3;
+  uint32_t chunk = 3;
+  std::string policy = "rs-2-1";
+  bool secure = true;
+};
+
+struct WireTransfer {
+  MovedBy by = MovedBy::kClient;
+  bool puts = false;  // otherwise it gets files that nobody has read yet
+  uint32_t files = 1;
+  uint64_t file_bytes = 0;
+  uint32_t at_once = 1;
+  // So many other files are moved first, one by one, and are not measured.
+  uint32_t warm_ups = 0;
+  uint64_t warm_up_bytes = 64 << 10;
+};
+
+struct WirePlace {
+  HostLink link = {};
+  std::optional<HostLink> later_link = {};  // from a quarter of the transfer on
+  std::vector<Host*> afar = {};             // servers that are `distance` further away
+  Duration distance{};
+};
+
+class WireStage {
+ public:
+  using Program = std::function<Task<Result<void>>(Env&)>;
+
+  // The options outlive the stage.
+  WireStage(uint64_t seed, const WireCluster& cluster, const RunOptions& options);
+
+  DrillStage& drill() { return drill_; }
+  // As those of a command, which does not know the cluster's id.
+  nodes::ClientOptions client_options();
+  // False: see drill().violations().
+  bool start();
+  WireRecord transfer(const WirePlace& place, const WireTransfer& transfer);
+  // Measures the whole life of a program.
+  WireRecord measure(const WirePlace& place, const Program& program);
+
+ private:
+  WireRecord run_on(Host& host, const WirePlace& place, const Program& program);
+  Task<> run_program(Env& env, Program program);
+  void begin_record();
+  void end_record(const Result<void>& outcome);
+  Task<Result<void>> move_all(Env& env, FileMover& mover, WireTransfer transfer);
+  Task<> move_one(FileMover& mover, bool puts, std::string name, uint64_t size);
+
+  // Of the present measurement.
+  Host* host_ = nullptr;
+  WirePlace place_;
+  WireRecord record_;
+  std::optional<WireMeter> meter_;
+  Buffer content_;  // each file is a beginning of it
+  uint32_t transfers_ = 0;
+  DrillStage drill_;  // its processes refer to the members above
+};
+
+}  // namespace dogfs::sim
