@@ -92,7 +92,15 @@ Task<> Channel::run() {
   finished_ = true;
 }
 
+bool Channel::expect(NodeId node) {
+  if (!connection_ || !node || !peer_->identity.node || peer_->identity.node == node) return true;
+  // The other node may have taken the address for good.
+  misdirected_ = env_.now() >= link_.connected + options_.connect_limit;
+  return false;
+}
+
 bool Channel::is_outdated() {
+  if (connection_ && misdirected_) return true;
   if (connection_ && find_mismatch(identity_, peer_->identity)) return true;
   trust::Trust* const trust = env_.trust();
   if (!connection_ || trust == nullptr || generation_ == trust->generation()) return false;
@@ -138,13 +146,18 @@ Result<void> Channel::check_server(const Connection& connection, Peer& peer) {
   return {};
 }
 
-// A full link drops packets, and TCP waits longer before each repetition.
+Duration Channel::likely_round_trip() const {
+  return round_trips_.recent() > Duration() ? round_trips_.recent() : own_link_.round_trip;
+}
+
+// A full link drops packets, and TCP waits longer before each repetition. Before its first
+// attempts, a client cannot know whether other programs fill its link.
 Duration Channel::step_limit() const {
-  const bool link_is_full = own_link_.congested > env_.now() - options_.connect_limit;
-  return std::max(
-      options_.connect_limit,
-      link_is_full ? options_.silent_limit
-                   : std::min(waits::kRoundTrips * round_trips_.recent(), options_.silent_limit));
+  const bool is_first = !identity_.node && !peer_ && backoff_.pauses() == 0 &&
+                        (stats_.connections == 0 || own_link_.round_trip >= kWideAreaRoundTrip);
+  const bool may_be_full = is_first || own_link_.may_be_full(env_.now());
+  return std::max({options_.connect_limit, may_be_full ? options_.silent_limit : Duration(),
+                   std::min(waits::kRoundTrips * likely_round_trip(), 2 * options_.silent_limit)});
 }
 
 Task<Result<void>> Channel::look_up() {
@@ -169,6 +182,7 @@ Task<Result<Stream>> Channel::connect() {
   // The kernel of a hung server accepts every attempt, so only the first counts as progress.
   if (backoff_.pauses() == 0) stepped_ = env_.now();
   round_trips_.add(env_.now() - begun, env_.now());
+  own_link_.round_trip = round_trips_.recent();
   link_.local = stream.is_local();
   own_link_.probed.notify();
   co_return std::move(stream);
@@ -220,7 +234,7 @@ void Channel::opened(std::unique_ptr<Connection> connection) {
   connection_ = std::move(connection);
   stepped_ = link_.connected = env_.now();
   backoff_.reset();
-  refused_ = false;
+  refused_ = misdirected_ = false;
   one_ways_.clear();
   for (const auto& [id, pending] : calls_) {
     if (pending->outcome_) continue;

@@ -39,6 +39,7 @@ class Channel final : private Connection::Receiver {
                                              std::optional<uint32_t> bulk_crc);
   bool send(Method method, Buffer message, Buffer bulk);
   void prepare();
+  bool expect(NodeId node);
   LinkEstimate estimate() const;
   uint64_t unsent_bytes() const { return outbox_.bytes(); }
   const std::optional<Peer>& peer() const { return peer_; }
@@ -62,6 +63,8 @@ class Channel final : private Connection::Receiver {
   // The last progress that the call with this id shares with others.
   Instant progress_for(uint64_t call) const;
   Duration step_limit() const;
+  Duration stall_allowance_since(Instant begun) const;
+  Duration likely_round_trip() const;
   Task<Result<void>> look_up();
   Task<Result<Stream>> connect();
   Task<Result<Peer>> greet(Connection& connection);
@@ -104,6 +107,7 @@ class Channel final : private Connection::Receiver {
   std::set<Method> one_ways_;                 // that wait for a connection
   std::shared_ptr<const TlsIdentity> shown_;  // null: the connection has no TLS
   uint64_t generation_ = 0;                   // of the trust, when the connection was judged
+  bool misdirected_ = false;                  // a caller has expected another node
   bool retired_ = false;
   bool finished_ = false;
 

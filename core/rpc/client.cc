@@ -78,6 +78,11 @@ void Client::prepare(const Address& address) {
   if (Channel* const target = channel(address)) target->prepare();
 }
 
+bool Client::expect(const Address& address, NodeId node) {
+  const auto place = channels_.find(address);
+  return place == channels_.end() || place->second->expect(node);
+}
+
 LinkEstimate Client::estimate(const Address& address) const {
   const auto place = channels_.find(address);
   return place == channels_.end() ? LinkEstimate() : place->second->estimate();

@@ -78,6 +78,9 @@ class Client {
 
   // Begins to connect, for calls that will follow. Never waits.
   void prepare(const Address& address);
+  // False if another node answers at this address, as after an outdated answer of a name server.
+  // New calls then get a new connection.
+  bool expect(const Address& address, NodeId node);
   LinkEstimate estimate(const Address& address) const;
   OwnLink& own_link() { return own_link_; }
   // The cost of the frames for that address that the socket has not taken yet.

@@ -6,6 +6,7 @@
 #include "core/env/deadline.h"
 #include "core/env/nursery.h"
 #include "core/rpc/batch.h"
+#include "core/rpc/link_estimate.h"
 #include "core/trust/trust.h"
 
 namespace dogfs::rpc {
@@ -96,7 +97,9 @@ Task<std::expected<Peer, Ending>> Connection::greet(Identity self) {
                                .is_server = env_.trust() != nullptr && env_.trust()->is_server()}),
       .bulk = {}};
   if (auto failed = co_await write_now(hello)) co_return std::unexpected(std::move(*failed));
+  const Instant sent = env_.now();
   auto peer = co_await read_hello(FrameType::kHelloReply, std::move(self));
+  ping_took_ = env_.now() - sent;
   if (!peer && worth_telling(peer.error())) co_await turn_away(peer.error());
   co_return peer;
 }
@@ -172,7 +175,10 @@ Task<> Connection::read(Outbox& outbox, Receiver& receiver) {
     if (!frame) {
       const auto [error, count] = co_await stream_.async_read_some(reader_.room(), kErrorAsValue);
       if (auto ending = reader_.came(error, count)) end(*std::move(ending));
-      if (inflow()->take_congestion()) receiver.congested();
+      if (!inflow()->take_congestion()) continue;
+      congested_ = reader_.heard();
+      congested_rate_ = inflow()->rate();
+      receiver.congested();
     } else if (!*frame) {
       end(std::move(*frame).error());
     } else if (auto ending = dispatch(*std::move(*frame), outbox, receiver)) {
@@ -200,13 +206,10 @@ std::optional<Ending> Connection::dispatch(Frame frame, Outbox& outbox, Receiver
       return Ending{Reason::kProtocol,
                     fmt::format("{} bytes of credit that were never taken", header.call)};
     case FrameType::kPing:
+      if (!is_client_) ping_took_ = header.deadline_ms * Duration(1ms);
       if (pong(Pong::kAnswer)) return std::nullopt;
       return Ending{Reason::kProtocol, "pings are sent and their answers not read"};
-    case FrameType::kPong:
-      receiver.ponged(header, static_cast<Pong>(header.method) == Pong::kAnswer
-                                  ? std::exchange(pinged_, std::nullopt)
-                                  : std::nullopt);
-      return std::nullopt;
+    case FrameType::kPong: take_pong(header, receiver); return std::nullopt;
     case FrameType::kGoodbye: return peers_goodbye(frame);
     case FrameType::kHello:
     case FrameType::kHelloReply: return Ending{Reason::kProtocol, "a second handshake"};
@@ -242,6 +245,23 @@ bool Connection::pong(Pong kind, uint64_t call) {
                                                           std::min<uint64_t>(rate, UINT32_MAX))});
 }
 
+void Connection::take_pong(const FrameHeader& pong, Receiver& receiver) {
+  const bool answers = static_cast<Pong>(pong.method) == Pong::kAnswer;
+  if (static_cast<Pong>(pong.method) == Pong::kReceiving) {
+    congested_ = reader_.heard();
+    congested_rate_ = pong.deadline_ms * kPongRateUnit;
+  }
+  if (answers && pinged_ && is_client_) ping_took_ = env_.now() - *pinged_;
+  receiver.ponged(pong, answers ? std::exchange(pinged_, std::nullopt) : std::nullopt);
+}
+
+// Behind a deep queue, TCP takes several long round trips to repeat a lost packet.
+Duration Connection::silent_limit() const {
+  const bool was_congested = congested_ > reader_.heard() - options_.silent_limit;
+  return options_.silent_limit + stall_allowance(was_congested ? congested_rate_ : 0) +
+         std::min(waits::kRoundTrips * ping_took_, 3 * options_.silent_limit);
+}
+
 // A client pings all the time, to measure the round trip. A server pings only a silent client.
 Task<> Connection::watch(Outbox& outbox) {
   Instant looked = env_.now();
@@ -250,16 +270,18 @@ Task<> Connection::watch(Outbox& outbox) {
                       : std::max(looked, reader_.heard()) + options_.ping_after * 3 / 2;
   };
   for (;;) {
-    co_await env_.sleep_until(std::min(next_ping(), reader_.heard() + options_.silent_limit));
+    co_await env_.sleep_until(std::min(next_ping(), reader_.heard() + silent_limit()));
     const Instant now = env_.now();
-    if (const Duration silence = now - reader_.heard(); silence >= options_.silent_limit) {
+    if (const Duration silence = now - reader_.heard(); silence >= silent_limit()) {
       end(Ending{Reason::kSilent, fmt::format("nothing heard for {} ms", to_ms(silence))});
       co_return;
     }
     if (now < next_ping()) continue;
     // The answer to a ping may wait behind a long frame, whose sender needs a sign of life.
     if (pinged_ && is_client_ && reader_.heard() > looked) pong(Pong::kReceiving);
-    if (!pinged_ && outbox.push_control({.type = FrameType::kPing})) pinged_ = now;
+    if (!pinged_ && outbox.push_control({.type = FrameType::kPing,
+                                         .deadline_ms = static_cast<uint32_t>(to_ms(ping_took_))}))
+      pinged_ = now;
     looked = now;
   }
 }

@@ -77,6 +77,8 @@ class Connection {
   Task<> read(Outbox& outbox, Receiver& receiver);
   Task<> write(Outbox& outbox, Receiver& receiver);
   Task<> watch(Outbox& outbox);
+  Duration silent_limit() const;
+  void take_pong(const FrameHeader& pong, Receiver& receiver);
   Task<> part(Outbox& outbox);
   std::optional<Ending> dispatch(Frame frame, Outbox& outbox, Receiver& receiver);
   // The first ending counts.
@@ -91,6 +93,9 @@ class Connection {
   Outbox* outbox_ = nullptr;  // while run() runs
   uint64_t owed_ = 0;         // consumed, and not yet given back
   bool is_client_ = false;
+  Instant congested_ = Instant::min();  // last, in either direction
+  uint64_t congested_rate_ = 0;
+  Duration ping_took_{};  // the client's last ping, or its hello; each ping tells the server
   std::optional<Instant> pinged_;  // while a ping is unanswered
   std::optional<Ending> ending_;
   Event ended_;

@@ -7,6 +7,8 @@ namespace {
 
 // A cancel for each call that was written, and some credit, ping and pong.
 constexpr size_t kControlMax = limits::kCallsPerConnectionMax + 64;
+// Reports of progress must not fill that room while a long frame is written.
+constexpr size_t kWaitingReportsMax = limits::kHandlersPerConnectionMax;
 
 }  // namespace
 
@@ -40,7 +42,9 @@ void Outbox::drop_empty_front() {
 }
 
 bool Outbox::push_control(const FrameHeader& header) {
-  if (control_.size() >= kControlMax) return false;
+  const bool is_report =
+      header.type == FrameType::kPong && static_cast<Pong>(header.method) != Pong::kAnswer;
+  if (control_.size() >= (is_report ? kWaitingReportsMax : kControlMax)) return false;
   control_.push_back(header);
   changed_.notify();
   return true;

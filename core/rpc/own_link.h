@@ -3,16 +3,25 @@
 
 #include "core/base/time.h"
 #include "core/env/event.h"
+#include "core/rpc/link_estimate.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::rpc {
 
 struct OwnLink {
   explicit OwnLink(Env& env) : probed(env) {}
 
+  // Whether some connection is congested, or may only be stalled.
+  bool may_be_full(Instant now) const {
+    return congested > now - waits::kHedge - stall_allowance(rate);
+  }
+
   // When frames last kept some connection busy, in either direction. This machine's own link may
   // be full then, and delay all other connections.
   Instant congested = Instant::min();
-  Event probed;  // notified when an attempt to connect has its first answer, or has ended
+  uint64_t rate = 0;      // of that connection
+  Duration round_trip{};  // of the connection that was measured last; a guess for new connections
+  Event probed;           // notified when an attempt to connect has its first answer, or has ended
 };
 
 }  // namespace dogfs::rpc

@@ -54,8 +54,9 @@ Instant PendingCall::moved() const { return std::max(begun_, progressed()); }
 Instant PendingCall::due() const {
   // A look-up is progress at every moment, so a tiny limit would make its caller spin.
   const Duration least =
-      channel_.resolving_ ? waits::kGlance : waits::kRoundTrips * channel_.round_trips_.recent();
-  return moved() + std::max(limit_, least);
+      channel_.resolving_ ? waits::kGlance : waits::kRoundTrips * channel_.likely_round_trip();
+  if (MUTANT("M6601")) return begun_ + limit_;
+  return moved() + std::max(limit_, least) + channel_.stall_allowance_since(begun_);
 }
 
 Duration PendingCall::overtaken_by() const {

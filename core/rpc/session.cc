@@ -226,6 +226,7 @@ void Session::begin(uint64_t id, Call call, uint64_t cost) {
   const Handler& handler = server_.handlers_.at(call.method);
   calls_.emplace(id, std::make_unique<Running>(env_, handler, std::move(call), cost));
   waiting_.push_back(id);
+  if (!has_room()) calls_.at(id)->held_back = true;
   start_waiting();
 }
 
@@ -279,7 +280,7 @@ bool Session::extend_for_transfers(uint64_t id, Method method, Instant begun, In
   const Instant now = env_.now();
   if (link == server_.transferring_.end() || deadline == kNever || now - begun > waits::kShardCheck)
     return false;
-  if (link->second->congested > std::max(begun, now - waits::kHedge)) {
+  if (link->second->may_be_full(now)) {
     deadline += now - std::max(begun, transfers_checked_);
     connection_.pong(Pong::kWorking, id);
   }
@@ -293,10 +294,8 @@ void Session::end_overdue() {
     if (deadline > now) earliest = std::min(earliest, deadline);
     return deadline <= now;
   };
-  for (const uint64_t id : waiting_) {
-    Running& running = *calls_.at(id);
-    running.held_back |= running.deadline <= now && !has_room();
-  }
+  if (!has_room())
+    for (const uint64_t id : waiting_) calls_.at(id)->held_back = true;
   bool transfers = false;
   for (const auto& [id, running] : calls_) {
     transfers |= extend_for_transfers(id, running->method, running->begun, running->deadline);
@@ -370,7 +369,7 @@ void Session::start_waiting() {
 
 Task<> Session::run_call(uint64_t id) {
   Running& running = *calls_.at(id);
-  if (std::exchange(running.held_back, false)) {
+  if (std::exchange(running.held_back, false) && running.deadline != kNever) {
     running.call.deadline = running.deadline += env_.now() - running.begun;
     watch(running.deadline);
   }

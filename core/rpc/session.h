@@ -48,7 +48,7 @@ class Session final : private Connection::Receiver {
     CancelScope scope;    // of the handler
     std::optional<Result<Reply>> result;
     bool cancelled = false;
-    bool held_back = false;  // it waited beyond its deadline for earlier responses to leave
+    bool held_back = false;  // its time stands still until earlier responses have left
   };
   // A call with a direct handler, begun and not answered.
   struct Direct {

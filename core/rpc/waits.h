@@ -18,6 +18,8 @@ inline constexpr Duration kConnect = 2s;
 inline constexpr Duration kPingEvery = 2s;
 // Without a byte, a connection counts as dead: several pings went unanswered.
 inline constexpr Duration kConnectionSilence = 8s;
+// The most that a congested connection adds to each limit: the time that it needs for 256 KiB.
+inline constexpr Duration kStall = 12s;
 // For a refused peer to read why. If that takes longer, only the reason is lost.
 inline constexpr Duration kGoodbye = 300ms;
 
@@ -45,9 +47,17 @@ inline constexpr Duration kCommit = 5s;
 inline constexpr Duration kOperation = 10s;
 // Several operations in a row, such as sealing an append block.
 inline constexpr Duration kProcedure = 20s;
+// A server that runs its command for the master key, which may have to run twice.
+inline constexpr Duration kKeyCommand = 25s;
 // Work that visits all rows of a group.
 inline constexpr Duration kSurvey = 60s;
 
+// Before a writer goes on without a server that failed a moment ago, on a quick network.
+inline constexpr Duration kDoubtedServer = 100ms;
+// Before a writer moves a stalled shard to a spare server, on a quick network.
+inline constexpr Duration kSpareServer = 400ms;
+// The least before a client asks other metadata servers about a silent leader.
+inline constexpr Duration kSilentLeader = 120ms;
 // Before a server that works for a waiting client turns to other servers.
 inline constexpr Duration kQuickHedge = 200ms;
 // The most before a silent read is also sent elsewhere. Measured reads shorten it.
@@ -63,10 +73,14 @@ inline constexpr Duration kShardWork = 30s;
 // A server verifies a whole shard, or waits for other servers over a congested link.
 inline constexpr Duration kShardCheck = 5min;
 
+// A mount's call waits for an absent cluster. The mount's options can change it.
+inline constexpr Duration kMountTimeout = 30s;
 // Three missed heartbeats: a chunk server gets no new shards.
 inline constexpr Duration kSuspectAfter = 1500ms;
 // A silent chunk server's shards count as missing. A restart takes less.
 inline constexpr Duration kDeadAfter = 15s;
+// The leader forgets a silent gateway, after three missed announcements.
+inline constexpr Duration kGatewaySilence = 4s;
 // A silent mount loses its locks, after six missed renewals.
 inline constexpr Duration kClaimSilence = 30s;
 // A silent writer loses its unfinished file, after six missed renewals.

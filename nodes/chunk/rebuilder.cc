@@ -124,6 +124,12 @@ Task<> Rebuilder::work_off() {
   }
 }
 
+std::vector<BlockId> Rebuilder::unfinished() const {
+  std::vector<BlockId> blocks(under_way_.begin(), under_way_.end());
+  for (const metadata::RepairTask& task : tasks_) blocks.push_back(task.block);
+  return blocks;
+}
+
 std::vector<BlockId> Rebuilder::unsalvageable() const {
   return {unsalvageable_.begin(), unsalvageable_.end()};
 }

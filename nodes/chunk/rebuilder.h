@@ -71,6 +71,8 @@ class Rebuilder {
   void add(metadata::RepairTask task);
   // Whether this server has tasks or just finished one, so that the leader may have more.
   bool expects_more() const;
+  // The blocks that are queued or under way. The leader hands them to no other server.
+  std::vector<BlockId> unfinished() const;
   // Blocks whose salvage met a stripe with too few sound cells, until the leader has heard of them.
   std::vector<BlockId> unsalvageable() const;
   void reported(const std::vector<BlockId>& blocks);

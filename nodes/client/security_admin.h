@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "core/trust/foundation.h"
 #include "core/trust/token.h"
 #include "nodes/transport/metadata_calls.h"
@@ -67,7 +68,7 @@ struct GatewayCertificate {
 class SecurityAdmin {
  public:
   SecurityAdmin(Env& env, MetadataCallOptions options, ClusterId cluster = {},
-                Duration limit = 10s);
+                Duration limit = waits::kOperation);
   Task<> run() { return calls_.run(); }
 
   // Anybody may ask while the cluster does not require proofs.

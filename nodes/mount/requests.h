@@ -14,6 +14,7 @@
 #include "core/base/time.h"
 #include "core/env/task.h"
 #include "core/namespace/api/posix/inode_status.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::mount {
 
@@ -169,7 +170,7 @@ struct MountOptions {
   Duration commit_after = 1s;                // written bytes wait so long for more
   Duration renew_every = limits::kClaimRenewalEvery;
   // The limit for one operation of the cluster. A request that takes several may take longer.
-  Duration timeout = 30s;
+  Duration timeout = waits::kMountTimeout;
   bool hard = false;             // requests wait for the cluster, and ignore the timeout
   Handover* handover = nullptr;  // outlives the mount; null: no mount will take over
   // For the list of mounts.

@@ -405,6 +405,7 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
   const metadata::PlacedShard& primary = here->block.shards.front();
   const auto address = Address::parse(primary.address);
   if (!address) co_return fail(Code::kUnavailable, "\"{}\" is not an address", primary.address);
+  parts_.rpc.expect(*address, primary.node);
   proto::AppendRecordRequest request;
   *request.mutable_primary() =
       append_replica(here->block.block, here->block.generation, primary.index, primary.node);
@@ -422,7 +423,9 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
   auto reply = co_await parts_.rpc.call<proto::AppendRecordReply>(
       *address, rpc::Method::kAppendRecord, std::move(request), std::min(kRecordLimit, left),
       attempt.record);
-  if (reply) attempt.deadline += std::max(sent, parts_.rpc.estimate(*address).delivered) - sent;
+  // Only progress lets a call outlast its limit.
+  const Instant moved = reply ? parts_.rpc.estimate(*address).delivered : sent;
+  attempt.deadline += std::max({sent, moved, parts_.env.now() - kRecordLimit}) - sent;
   co_return reply;
 }
 

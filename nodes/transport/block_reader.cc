@@ -356,7 +356,13 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
                         server_name(shard), error);
   ++progress.failures;
   progress.troubled = true;
-  if (error.is(Code::kNotFound)) {
+  const auto address = Address::parse(shard.address);
+  if (address && !is_silent(shard) && !parts_.reads.rpc().expect(*address, shard.node)) {
+    progress.failed.insert(shard.index);
+    progress.unreachable = fmt::format("another server answers at {}", shard.address);
+    parts_.health.failed(shard.node, parts_.env.now());
+    outdated_ = true;
+  } else if (error.is(Code::kNotFound)) {
     progress.missing.insert(shard.index);
     missing_.insert(shard.index);
   } else if (error.is(Code::kDenied)) {

@@ -59,9 +59,15 @@ Task<> BlockReader::order_by_distance() {
 
 void BlockReader::note_progress(Progress& progress) const {
   if (progress.failures >= kForgivenFailuresPerShard * block_.shards.size()) return;
-  for (const auto& [index, asked] : progress.under_way)
-    if (const auto* call = asked.read->call(); call && call->overtaken_by() < parts_.hedge)
-      progress.deadline = std::max(progress.deadline, call->progressed() + parts_.limit);
+  for (const auto& [index, asked] : progress.under_way) {
+    const rpc::PendingCall* const call = asked.read->call();
+    if (call == nullptr || call->progressed() == Instant::min() ||
+        call->overtaken_by() >= parts_.hedge)
+      continue;
+    // If its link has stretched the call's limit, the other shards get as much time afterwards.
+    const Duration stretch = call->due() - call->moved() - parts_.limit;
+    progress.deadline = std::max(progress.deadline, call->due() + std::min(stretch, parts_.limit));
+  }
 }
 
 bool BlockReader::is_congested() const {
@@ -92,12 +98,15 @@ bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
   const Duration usual = parts_.health.hedge_after(parts_.hedge);
   const Duration pause =
       parts_.hedge + congestion_allowance(link, others != 0 ? others : link.receive_rate);
-  const Instant lately = std::max(asked.begun, now - pause);
-  const bool link_is_full = rpc.own_link().congested > lately;
-  const Duration silence_max = parts_.hedge + (link_is_full ? pause : 2 * link.round_trip_min);
-  if (now - call->moved() >= std::min(silence_max, parts_.limit * 3 / 4) ||
-      call->overtaken_by() >= silence_max)
-    return true;
+  const Instant lately = std::max(asked.begun, now - parts_.hedge - pause);
+  // A distant server has just answered its handshake, and nothing is known of the link's rate.
+  const bool is_unmeasured =
+      others == 0 && link.connected > asked.begun && link.round_trip >= rpc::kWideAreaRoundTrip;
+  const bool link_is_full = rpc.own_link().congested > lately || is_unmeasured;
+  Duration silence_max = parts_.hedge + (link_is_full ? pause : 2 * link.round_trip_min);
+  if (is_unmeasured && link.receive_rate == 0) silence_max = parts_.limit;
+  silence_max = std::min(silence_max, call->due() - call->moved() - parts_.limit / 4);
+  if (now - call->moved() >= silence_max || call->overtaken_by() >= silence_max) return true;
 
   const Duration age =
       now - (rpc.is_connected(asked.read->server()) ? std::max(asked.begun, link.connected)

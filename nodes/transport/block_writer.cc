@@ -17,7 +17,7 @@ constexpr size_t kLargeCellBytes = 16 * limits::kKiB;
 // A shard is late when it has taken three times as long as half of the shards, and this much more.
 constexpr Duration kLateMargin = 100ms;
 // While bytes still come, a server is late that has had no room and no progress for this long.
-constexpr Duration kLateWithoutRoom = 400ms;
+constexpr Duration kLateWithoutRoom = waits::kSpareServer;
 // A shard is reported to its server if it took twice as long as half of the shards, and this much
 // more.
 constexpr Duration kReportedMargin = 20ms;

@@ -16,7 +16,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kKeyAnswerLimit = waits::kOpinion;
-constexpr Duration kKeyCommandAnswerLimit = 25s;  // a running key command, plus one more run
+constexpr Duration kKeyCommandAnswerLimit =
+    waits::kKeyCommand;  // a running key command, plus one more run
 
 using SendKeyQuestion = std::function<Task<Result<rpc::Reply>>(Ways::Request)>;
 

@@ -37,7 +37,7 @@ constexpr Duration kRenewalLimit = waits::kShardWork;
 constexpr int kRenewalsMax = 5;
 // For a server that failed, or held up others, in a block shortly before: the next ones do not wait
 // for it as long again.
-constexpr Duration kDoubtedPatience = 100ms;
+constexpr Duration kDoubtedPatience = waits::kDoubtedServer;
 static_assert(kWindowBytes >= 2 * kPieceBytes && kWindowBytes >= limits::kCellBytesMax &&
               kWindowBytes + limits::kCellBytesMax <= limits::kUploadWindowBytes);
 
@@ -329,6 +329,7 @@ Task<> ShardSender::abort() {
 
 Task<Result<rpc::Reply>> ShardSender::call_once(rpc::Method method, Buffer message,
                                                 chunk::CheckedBytes bulk) {
+  rpc_.expect(target_.address, target_.server);
   Event done(env_);
   CO_TRY(pending, rpc_.start(
                       target_.address, method, std::move(message), kCallLimit,
@@ -370,7 +371,11 @@ bool ShardSender::worth_retrying(const Error& error, Instant since) {
   health_.failed(target_.server, env_.now());
   // A server that failed already is not waited for at the beginning of every block.
   if (doubted_ && upload_ == 0) return false;
-  return env_.now() - since + kRetryPause <= patience_;
+  // A full link breaks connections. A refusal is the server's own word.
+  const rpc::OwnLink& own = rpc_.own_link();
+  const bool may_be_link = own.may_be_full(env_.now()) && !rpc_.refusal(target_.address);
+  return env_.now() - since + kRetryPause <=
+         patience_ + 2 * rpc::stall_allowance(may_be_link ? own.rate : 0);
 }
 
 }  // namespace dogfs::nodes

@@ -381,6 +381,7 @@ Task<Result<void>> AppendPrimary::store_here(std::vector<Buffer> entries, bool b
 Task<Result<void>> AppendPrimary::store_there(Replica& replica, std::vector<Buffer> entries) {
   const auto address = Address::parse(replica.shard.address);
   if (!address) co_return fail(Code::kInvalid, "\"{}\" is not an address", replica.shard.address);
+  parts_.rpc.expect(*address, replica.shard.node);
   proto::AppendStoreRequest request;
   *request.mutable_replica() =
       append_replica(place_.block, place_.generation, replica.shard.index, replica.shard.node);
@@ -440,7 +441,9 @@ bool AppendPrimary::keeps_pace(const Replica& replica) const {
     else
       others.push_back(parts_.rpc.estimate(*address).send_rate);
   }
-  return std::max(link.delivered, link.connected) + kReplicaLag > parts_.env.now() &&
+  return std::max(link.delivered, link.connected) + kReplicaLag +
+                 congestion_allowance(link, link.send_rate) >
+             parts_.env.now() &&
          !is_far_slower(link.send_rate, median_rate(std::move(others)));
 }
 

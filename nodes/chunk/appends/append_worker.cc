@@ -31,6 +31,13 @@ void AppendWorker::add(metadata::AppendTask task) {
   changed_.notify();
 }
 
+std::vector<BlockId> AppendWorker::unfinished() const {
+  std::vector<BlockId> blocks;
+  blocks.reserve(tasks_.size());
+  for (const metadata::AppendTask& task : tasks_) blocks.push_back(task.block);
+  return blocks;
+}
+
 // What fails is handed out again by the leader.
 Task<> AppendWorker::run() {
   for (;;) {

@@ -5,6 +5,7 @@
 // the chunk node, which runs run(); one thread. One task at a time, at most kAppendTasksMax wait.
 
 #include <deque>
+#include <vector>
 
 #include "core/base/error.h"
 #include "core/chunk/append_disks.h"
@@ -31,6 +32,8 @@ class AppendWorker {
   Task<> run();
   // Dropped when it waits already, or too many do.
   void add(metadata::AppendTask task);
+  // The blocks that are queued or under way.
+  std::vector<BlockId> unfinished() const;
 
  private:
   Task<Result<void>> perform(metadata::AppendTask task);

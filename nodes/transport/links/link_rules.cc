@@ -12,8 +12,8 @@ constexpr uint64_t kUnfairnessMax = 16;
 constexpr uint64_t kUnmeasurableRate = 16 * limits::kGiB;
 // Three for the handshakes, and seven until TCP's window holds a cell of 1 MiB.
 constexpr int kRoundTripsOfStart = 10;
-// TLS hands over whole records of 16 KiB, and one lost packet holds up the records behind it.
-constexpr uint64_t kUnseenBytesMax = 64 * limits::kKiB;
+// Below it, a few repeated packets decide a connection's rate.
+constexpr uint64_t kComparableRateMin = 512 * limits::kKiB;
 
 }  // namespace
 
@@ -25,7 +25,7 @@ uint64_t median_rate(std::vector<uint64_t> rates) {
 }
 
 bool is_far_slower(uint64_t rate, uint64_t usual) {
-  return rate != 0 && rate < usual / kUnfairnessMax;
+  return rate != 0 && usual >= kComparableRateMin && rate < usual / kUnfairnessMax;
 }
 
 Duration distance_allowance(const rpc::LinkEstimate& link) {
@@ -33,8 +33,7 @@ Duration distance_allowance(const rpc::LinkEstimate& link) {
 }
 
 Duration congestion_allowance(const rpc::LinkEstimate& link, uint64_t rate) {
-  const Duration unseen = 1ms * static_cast<int64_t>(rate == 0 ? 0 : 1000 * kUnseenBytesMax / rate);
-  return std::min(waits::kRoundTrips * link.round_trip + unseen, waits::kConnectionSilence);
+  return std::min(waits::kRoundTrips * link.round_trip, waits::kStall) + rpc::stall_allowance(rate);
 }
 
 uint64_t bytes_within(Duration time, uint64_t rate) {

@@ -12,8 +12,12 @@ namespace {
 constexpr uint64_t kReadWindowBytesMin = 8 * limits::kMiB;
 constexpr uint64_t kUnqueuedReadBytesMax = 256 * limits::kKiB;
 constexpr Duration kReadRatePeriod = 250ms;
-// One round trip fills the link. The others cover queues, unequal connections and growth.
+// One round trip fills the link. The others cover queues and growth.
 constexpr int kRoundTripsAhead = 5;
+// The connections of a stripe get unequal shares of a link, and TCP takes many round trips to even
+// them out. Meanwhile the faster connections must run ahead, or the link is idle.
+constexpr int kRoundTripsOfLead = 64;
+constexpr Duration kLeadMax = 1500ms;
 
 uint64_t scaled_by_time(uint64_t bytes, Duration part, Duration whole) {
   return bytes * static_cast<uint64_t>(part / 1us) / static_cast<uint64_t>(whole / 1us);
@@ -31,10 +35,13 @@ ReadWindow::Slot::Slot(ReadWindow& window, uint64_t bytes)
 }
 
 Task<> ReadWindow::Slot::wait() {
-  while (queued_) {
+  for (int idle = 0; queued_;) {
     const Instant since = window_.env_.now();
     co_await granted_.wait_for(waits::kHedge + waits::kRoundTrips * window_.round_trip_);
-    if (queued_ && window_.link_.congested < since) window_.grant(*this);
+    // Slowly, because the link is also idle during look-ups and handshakes.
+    idle = window_.link_.congested < since ? std::min(idle + 1, 32) : 0;
+    if (queued_ && idle > 0 && window_.asked_bytes_ < kReadWindowBytesMin << (idle / 2))
+      window_.grant(*this);
   }
 }
 
@@ -65,7 +72,10 @@ uint64_t ReadWindow::recent_bytes() const {
 }
 
 uint64_t ReadWindow::stream_bytes() const {
-  return scaled_by_time(recent_bytes(), kRoundTripsAhead * round_trip_, period());
+  const bool link_is_full = link_.congested > env_.now() - kLeadMax;
+  const Duration lead =
+      link_is_full ? std::min(kRoundTripsOfLead * round_trip_, kLeadMax) : Duration();
+  return scaled_by_time(recent_bytes(), kRoundTripsAhead * round_trip_ + lead, period());
 }
 
 // A stripe waits for its farthest server, so the round trip rises at once and falls slowly.

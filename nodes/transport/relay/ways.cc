@@ -19,8 +19,8 @@ namespace {
 // A server counts as silent after this multiple of the usual latency. The least is shorter than any
 // election, and the most lets a heartbeat arrive before its chunk server is suspect.
 constexpr int kPatienceFactor = 4;
-constexpr Duration kPatienceMin = 120ms;
-constexpr Duration kPatienceMax = 500ms;
+constexpr Duration kPatienceMin = waits::kSilentLeader;
+constexpr Duration kPatienceMax = waits::kSearch;
 constexpr int kLatencySmoothing = 8;
 
 // Most failed connections are to servers that are down, so these searches are short and rare.

@@ -18,15 +18,16 @@ std::function<void()> LinkFaults::begin(const Fault& fault, Host& host, std::vec
       active_.insert(active_.end(), {.kind = fault.kind, .amount = fault.amount, .ways = {}});
   const auto in = std::make_shared<Bottleneck>(Bottleneck{.bytes_per_second = fault.amount});
   const auto out = std::make_shared<Bottleneck>(*in);
+  // A change wakes connections, so its order must not depend on the hosts' places in memory.
+  std::vector<Way> ways;
   for (const Host* peer : peers) {
-    if (fault.direction != Direction::kOut) active->ways[{peer, &host}] = in;
-    if (fault.direction != Direction::kIn) active->ways[{&host, peer}] = out;
+    if (fault.direction != Direction::kOut) active->ways[ways.emplace_back(peer, &host)] = in;
+    if (fault.direction != Direction::kIn) active->ways[ways.emplace_back(&host, peer)] = out;
   }
-  for (const auto& [way, bottleneck] : active->ways) apply(way);
-  return [this, active] {
-    const auto ways = std::move(active->ways);
+  for (const Way& way : ways) apply(way);
+  return [this, active, ways] {
     active_.erase(active);
-    for (const auto& [way, bottleneck] : ways) apply(way);
+    for (const Way& way : ways) apply(way);
   };
 }
 

@@ -48,7 +48,7 @@ TEST_CASE("a call whose bytes stop moving ends after its limit") {
     });
     CHECK_FALSE(nodes.finish(cut_after));
     nodes.world.fabric().block(nodes.server_host, nodes.client_host);
-    CHECK(nodes.finish(1500ms));
+    CHECK(nodes.finish(1500ms + stall_allowance(kNarrowRate * 3 / 4)));
   }
 }
 

@@ -7,6 +7,7 @@
 #include "core/env/nursery.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
@@ -19,7 +20,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr Duration kProbeAnswerLimit = 3s;
+constexpr Duration kProbeAnswerLimit = waits::kDiskAnswer;
 // A busy follower always lags a little. A follower that replays its log lags by more.
 constexpr uint64_t kReadyLagEntriesMax = 10'000;
 

@@ -6,6 +6,7 @@
 #include "core/base/limits.h"
 #include "core/base/words.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -120,7 +121,7 @@ Task<Result<SecurityPlan>> RootKeyChange::plan_retirement(AccessKey current, boo
   std::set<crypto::Key> old(report.trusted.old.begin(), report.trusted.old.end());
   old.insert(report.recorded.old.begin(), report.recorded.old.end());
   if (old.empty()) co_return SecurityPlan{.lines = {"no old root key counts"}, .locked_out = {}};
-  const Instant end = env_.now() + limits::kGatewaySilenceMax + kAskForGatewaysEvery;
+  const Instant end = env_.now() + waits::kGatewaySilence + kAskForGatewaysEvery;
   while (patient && env_.now() < end &&
          !(report.heard_all && gateways_without(report, key).empty())) {
     co_await env_.sleep(kAskForGatewaysEvery);

@@ -11,7 +11,7 @@ constexpr Duration kAnnounceEvery = 1s;
 constexpr Duration kAnnounceLimit = waits::kAnswer;
 constexpr Duration kAnnounceRefusedLimit = 200ms;
 constexpr Duration kDoubtEvery = 10min;
-static_assert(kAnnounceEvery + kAnnounceLimit < limits::kGatewaySilenceMax);
+static_assert(kAnnounceEvery + kAnnounceLimit < waits::kGatewaySilence);
 
 }  // namespace
 

@@ -4,6 +4,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/proto/root_key.pb.h"
+#include "core/rpc/waits.h"
 #include "core/trust/root_keys.h"
 #include "nodes/access/user_texts.h"
 #include "nodes/metadata/raft/leader_replies.h"
@@ -82,7 +83,7 @@ void RootKeyService::listen(const rpc::Peer& peer, const proto::RootKeyRequest& 
   const Instant now = env_.now();
   if (std::exchange(term_, group_.term()) != group_.term()) listens_since_ = now;
   std::erase_if(gateways_, [now](const auto& gateway) {
-    return now - gateway.second.heard >= limits::kGatewaySilenceMax;
+    return now - gateway.second.heard >= waits::kGatewaySilence;
   });
   const auto key = crypto::key_from(request.announce().key());
   const Address address{peer.address.host, static_cast<uint16_t>(request.announce().port())};
@@ -93,14 +94,14 @@ void RootKeyService::listen(const rpc::Peer& peer, const proto::RootKeyRequest& 
 std::vector<Address> RootKeyService::cut_off_gateways() const {
   std::vector<Address> all;
   for (const auto& [address, announced] : gateways_)
-    if (announced.cut_off && env_.now() - announced.heard < limits::kGatewaySilenceMax)
+    if (announced.cut_off && env_.now() - announced.heard < waits::kGatewaySilence)
       all.push_back(address);
   return all;
 }
 
 // Gateways that share a fault stay in service: they still list, and serve inline files.
 void RootKeyService::advise_cut_off(proto::RootKeyReply& reply) const {
-  if (env_.now() - listens_since_ < limits::kGatewaySilenceMax) return;
+  if (env_.now() - listens_since_ < waits::kGatewaySilence) return;
   reply.set_withdraw(gateways_.size() == 1 || cut_off_gateways().size() < gateways_.size());
 }
 
@@ -112,7 +113,7 @@ void RootKeyService::report(bool with_gateways, proto::RootKeyReply& reply) cons
   reply.set_trusted(trust::RootKeys::of(state).text());
   reply.set_recorded(recorded_root_keys(group_.state().tables()));
   if (!with_gateways) return;
-  reply.set_heard_all(env_.now() - listens_since_ >= limits::kGatewaySilenceMax);
+  reply.set_heard_all(env_.now() - listens_since_ >= waits::kGatewaySilence);
   for (const auto& [address, announced] : gateways_) {
     proto::GatewayKey& row = *reply.add_gateways();
     row.set_key(std::string(crypto::view(announced.key)));

@@ -134,7 +134,7 @@ Scenario draw_network_scenario(uint64_t seed) {
                                  .mix = mix,
                                  .size_min = 2 << 10,
                                  .size_max = 128 << 10,
-                                 .paths = 8,
+                                 .paths = 5,
                                  .think = 200ms});
   theme->draw(random, scenario);
   return scenario;

@@ -119,6 +119,9 @@ Task<> Load::checker_loop(Desk desk) {
   if (scenario_.cluster.known_content) co_await set_content_modes(env, desk.client);
   if (!scenario_.cluster.stand_ins) co_await refuse_stand_ins(desk);
   if (scenario_.appending.clients > 0) co_await make_directory(checker, AppendLoad::kDirectory);
+  // A caller follows the members from its first request on.
+  while (scenario_.cluster.successors > 0 && !co_await desk.admin.view())
+    co_await env.sleep(kRetryPause);
   set_up_ = true;
   while (!verifying_) {
     if (run_.simulation != nullptr) co_await checker.probe();
