@@ -11,13 +11,6 @@ namespace dogfs::rpc {
 struct LinkEstimate {
   // Of the last few pings, with the time that they spent in queues. One slow ping does not count.
   Duration round_trip{};
-
-  // How long a connection of this rate may stall on a full link; zero for an unknown rate. TLS
-  // hands over only whole records, and a lost packet holds up all bytes behind it until TCP repeats
-  // it.
-  Duration stall_allowance(uint64_t rate);
-  // From this round trip on, a link is not a local network, and may be narrow or full.
-  inline constexpr Duration kWideAreaRoundTrip = 25ms;
   // The shortest of about the last minute: the distance alone.
   Duration round_trip_min{};
   // Bytes a second while long frames were crossing this connection, as their receiver measured.
@@ -30,5 +23,12 @@ struct LinkEstimate {
   Instant connected = Instant::min();  // when the last handshake ended
   bool local = false;                  // the server is on this machine
 };
+
+// How long a connection of this rate may stall on a full link; zero for an unknown rate. TLS
+// hands over only whole records, and a lost packet holds up all bytes behind it until TCP repeats
+// it.
+Duration stall_allowance(uint64_t rate);
+// From this round trip on, a link is not a local network, and may be narrow or full.
+inline constexpr Duration kWideAreaRoundTrip = 25ms;
 
 }  // namespace dogfs::rpc
