@@ -111,8 +111,9 @@ class PolicySurvey {
 
 Task<std::vector<std::string>> policy_notes(Context context) {
   PolicySurvey survey(context);
+  // One read shows how far away the leader and its quorum are.
   const Instant asked = context.env.now();
-  std::ignore = co_await within(context.env, waits::kAnswer, context.client.cluster_time());
+  std::ignore = co_await within(context.env, waits::kAnswer, context.client.stat("/"));
   const Duration limit = waits::kOpinion + (kPolicyRoundTripsMax * (context.env.now() - asked));
   const auto done = co_await within(context.env, std::min(limit, waits::kOperation), survey.run());
   std::vector<std::string> notes = survey.notes();

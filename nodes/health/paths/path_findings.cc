@@ -39,6 +39,9 @@ std::optional<Finding> loopback_finding(const placement::ClusterMap& map, const 
   std::vector<std::string> servers;
   for (const auto& [id, node] : map.nodes()) {
     if (node.state == placement::NodeState::kGone || node.address.empty()) continue;
+    if (node.kind == placement::NodeKind::kMetadata &&
+        node.state == placement::NodeState::kDraining)
+      continue;  // a former member
     if (placement::is_loopback_address(node.address))
       servers.push_back(fmt::format("{} ({})", node.name, node.address));
     else

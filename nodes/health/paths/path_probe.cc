@@ -110,6 +110,7 @@ std::vector<DataPath> paths_in(const placement::ClusterMap& map) {
   for (const auto& [id, node] : map.nodes()) {
     if (node.state == placement::NodeState::kGone) continue;
     const bool chunk = node.kind == placement::NodeKind::kChunk;
+    if (!chunk && node.state == placement::NodeState::kDraining) continue;  // a former member
     const bool heard =
         node.state == placement::NodeState::kLive || node.state == placement::NodeState::kDraining;
     paths.push_back({.node = id,
