@@ -127,9 +127,8 @@ Task<Result<Registered>> register_node(Env& env, MetadataCalls& metadata, chunk:
   for (const auto& start : registration.starts) proto::encode(start, *request.add_starts());
   co_await describe_disks(disks, nullptr, request);
   Complaint complaint(env);
-  for (;;) {
-    auto answer =
-        co_await metadata.ask(rpc::Method::kRegisterNode, rpc::serialize(request), kRegisterLimit);
+  for (Duration limit = kRegisterLimit;;) {
+    auto answer = co_await metadata.ask(rpc::Method::kRegisterNode, rpc::serialize(request), limit);
     if (answer) {
       proto::RegisterReply reply;
       CO_TRY_VOID(rpc::parse(answer->body, reply));
@@ -140,6 +139,8 @@ Task<Result<Registered>> register_node(Env& env, MetadataCalls& metadata, chunk:
       co_return registered;
     }
     if (final(answer.error().code)) co_return fail(std::move(answer).error());
+    // A registration takes several commits in a row, and the voters may be far apart.
+    if (answer.error().is(Code::kUnknown)) limit = waits::kProcedure;
     complaint.say("this server has not joined the cluster yet: {}", answer.error());
     co_await env.sleep(500ms);
   }

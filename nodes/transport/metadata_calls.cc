@@ -22,8 +22,6 @@ constexpr int kRedirectsMax = 3;
 constexpr int kNewWaysMax = 4;
 // Other requests keep a link moving, too. They must not keep a hopeless search alive.
 constexpr int kPostponementsMax = 6;
-// A leader with distant voters gets up to so many times the limit of an attempt.
-constexpr int kAttemptStretchMax = 4;
 
 // When all servers were tried in vain, with jitter.
 constexpr Duration kPauseMin = 20ms;
@@ -64,9 +62,8 @@ struct MetadataCalls::Search {
   size_t tried = 0;  // servers, since the last pause
   int redirects = 0;
   int postponements = 0;
-  Duration outlasted{};  // the last limit that was too short for a server that was there
-  Instant attempted{};   // when the last attempt began
-  int new_ways = 0;      // leaders and relays that inquiries have named since the last pause
+  Instant attempted{};  // when the last attempt began
+  int new_ways = 0;     // leaders and relays that inquiries have named since the last pause
   int doubtful_attempts = 0;
   bool refused = true;  // nothing but refused connections so far
   std::optional<Address> redirect;
@@ -299,9 +296,10 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
   Result<void> parsed = reply ? rpc::parse(reply->message, body) : fail(reply.error());
   if (!parsed) {
     outcome.reply = fail(std::move(parsed).error());
+    // The server was there and needed longer. Later requests get more time, too.
     if (outcome.reply.error().is(Code::kUnknown) && env_.now() >= search.attempted + limit &&
         rpc_.estimate(to).heard > search.attempted + limit / 2)
-      search.outlasted = limit;
+      slow_answer_ = std::max(slow_answer_, limit);
     co_return fail(co_await after_failure(search, to, std::move(outcome)));
   }
   search.refused = false;
@@ -366,8 +364,7 @@ Task<Error> MetadataCalls::after_failure(Search& search, Address to, Ways::Outco
 
 Duration MetadataCalls::limit_of_attempt(const Search& search) const {
   const Duration limit =
-      std::clamp(2 * std::max(search.outlasted, slow_answer_), options_.attempt_limit,
-                 kAttemptStretchMax * options_.attempt_limit);
+      std::max(options_.attempt_limit, std::min(2 * slow_answer_, waits::kOperation));
   return std::min(limit, search.deadline - env_.now());
 }
 
