@@ -19,8 +19,8 @@ TEST_CASE("a failing simulation ends with what failed, and its replay marks the 
     "cluster": {"metadata": 3, "chunk": 3, "policy": "rs-2-1"},
     "workload": [{"clients": 1, "until": "6s", "mix": {"put": 1}, "think": "20ms"}],
     "faults": [{"at": "3s", "kill": "metadata:leader"}], "faults_until": "5s", "until": "6s",
-    "expect": {"write_gap_max": "300ms"}})");
-  const std::string failed = "expect.write_gap_max (liveness), limit 300ms, at 3.";
+    "expect": {"write_gap_max": "150ms"}})");
+  const std::string failed = "expect.write_gap_max (liveness), limit 150ms, at 3.";
   const std::string last = "  replay it: dogfs sim replay '" + file + "' --seed 1\n";
 
   const Outcome ran = run(scratch, {"sim", "run", file, "--seeds", "1"});
@@ -38,10 +38,10 @@ TEST_CASE("a failing simulation ends with what failed, and its replay marks the 
   const Outcome told = run(scratch, {"sim", "run", file, "--seeds", "1", "--json"});
   const auto line = nlohmann::json::parse(told.out.substr(0, told.out.find('\n')));
   const nlohmann::json& killed = line.at("service").at("windows").at(1).at("operations");
-  CHECK_GT(killed.at("put").value("pause_ns", int64_t{0}), 200'000'000);
+  CHECK_GT(killed.at("put").value("pause_ns", int64_t{0}), 150'000'000);
   CHECK(line.at("figures").contains("operations.done"));
   CHECK_EQ(line.at("violations").back().value("expectation", ""), "write_gap_max");
-  CHECK_EQ(line.at("violations").back().value("limit", ""), "300ms");
+  CHECK_EQ(line.at("violations").back().value("limit", ""), "150ms");
 }
 
 TEST_CASE("on modelled processors, twice the metadata servers create nearly twice the files") {

@@ -40,7 +40,8 @@ class Campaigns(Case):
     def scenario(self, gap):
         path = self.place / f"it's {{}} {gap}.json"
         path.write_text(json.dumps({
-            "name": "the leader dies", "cluster": {"metadata": 3, "chunk": 1, "policy": "rep-1"},
+            "name": "the leader dies",  # the tick makes an election longer than any idle time
+            "cluster": {"metadata": 3, "chunk": 1, "policy": "rep-1", "tick": "50ms"},
             "workload": [{"clients": 1, "until": "4s", "mix": {"put": 1}, "size": ["1B", "9B"]}],
             "faults": [{"at": "1500ms", "reset": 1}, {"at": "2s", "kill": "metadata:leader"}],
             "faults_until": "4s", "until": "4s", "expect": {"write_gap_max": gap}}))

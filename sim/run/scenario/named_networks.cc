@@ -82,8 +82,9 @@ Result<NetworkShape> parse_network(std::string_view text) {
   const auto round_trip = count_of_unit(text.substr(slash + 1), "ms");
   if (rate == 0 || !round_trip)
     return fail(Code::kInvalid,
-                "{:?} is no network; give {}or a rate and a round trip such as 10Mbit/40ms", text,
-                names);
+                "{:?} is no network; give {}or a rate and a round trip such as 10Mbit/40ms, in "
+                "whole kbit, Mbit or Gbit and whole ms",
+                text, names);
   return NetworkShape{.client_bits_per_second = rate,
                       .client_round_trip = std::chrono::milliseconds(*round_trip)};
 }

@@ -25,11 +25,11 @@ Scenario leader_is_killed() {
 
 TEST_CASE("an expectation that is not met is told by name, with its limit, and marked in time") {
   Scenario scenario = leader_is_killed();
-  scenario.expect.write_gap_max = 300ms;
+  scenario.expect.write_gap_max = 150ms;
   const RunResult result = run_scenario(scenario, 1, {});
   REQUIRE_FALSE(result.ok());
   const Violation& gap = result.violations.back();
-  CHECK_MESSAGE(describe(gap).starts_with("expect.write_gap_max (liveness), limit 300ms, at 3."),
+  CHECK_MESSAGE(describe(gap).starts_with("expect.write_gap_max (liveness), limit 150ms, at 3."),
                 describe(gap));
 
   std::vector<std::string> lines;

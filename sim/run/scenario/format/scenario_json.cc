@@ -23,7 +23,7 @@ std::optional<Mismatch> find_unknown_network(const json& cluster) {
   std::vector<std::string> names;
   for (const NamedNetwork& network : named_networks()) names.emplace_back(network.name);
   return Mismatch{"$.cluster.network",
-                  fmt::format("{}, or a text such as \"10Mbit/40ms\"", fmt::join(names, ", ")),
+                  fmt::format("{}, or whole numbers as in \"10Mbit/40ms\"", fmt::join(names, ", ")),
                   fmt::format("{:?}", text), did_you_mean(text, names)};
 }
 

@@ -181,7 +181,8 @@ Task<bool> AppendLoad::read(nodes::Client& client, uint32_t number, std::string 
 }
 
 Task<> AppendLoad::checker_main(Env& env) {
-  nodes::Client client(env, options_);
+  // It starts late, when the first metadata servers may have been replaced.
+  nodes::Client client(env, machines_.client_options());
   co_await nursery(env, [&](Nursery& children) {
     children.spawn(client.run());
     return check_all(env, client);

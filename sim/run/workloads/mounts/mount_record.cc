@@ -18,7 +18,9 @@ constexpr Duration kCalmAfterHealing = 8s;
 
 Instant calm_from(const Scenario& scenario) {
   if (!scenario.lasting.empty() || !scenario.expect.durable) return kNever;
-  return scenario.faults.empty() ? Instant() : Instant(scenario.faults_until + kCalmAfterHealing);
+  // The replacement of a leader brings an election, after which claims expire later.
+  const bool undisturbed = scenario.faults.empty() && scenario.cluster.successors == 0;
+  return undisturbed ? Instant() : Instant(scenario.faults_until + kCalmAfterHealing);
 }
 
 }  // namespace
