@@ -229,13 +229,25 @@ Task<Result<void>> ShardSender::write_all() {
 // Keeps up to a window of writes under way. The server applies them in order and answers them in
 // order, so the window is a stretch of the shard.
 Task<> ShardSender::stream(Nursery& children) {
+  // Children start in any order, so each takes the oldest piece. A piece that overtook another
+  // would wait at the server, on a narrow link beyond its limit.
+  using Pieces = std::deque<std::pair<uint64_t, chunk::CheckedBytes>>;
+  const auto pieces = std::make_shared<Pieces>();
+  struct Oldest {
+    static Task<> write(ShardSender& sender, std::shared_ptr<Pieces> waiting) {
+      auto [offset, piece] = std::move(waiting->front());
+      waiting->pop_front();
+      co_await sender.write(offset, std::move(piece));
+    }
+  };
   while (!write_failure_) {
     if (!cells_.empty() && has_room()) {
       chunk::CheckedBytes piece = next_piece();
       const uint64_t offset = sent_;
       sent_ += piece.bytes.size();
       in_flight_ += piece.bytes.size();
-      children.spawn(write(offset, std::move(piece)));
+      pieces->emplace_back(offset, std::move(piece));
+      children.spawn(Oldest::write(*this, pieces));
     } else if (block_length_ && cells_.empty() && in_flight_ == 0) {
       co_return;
     } else {
