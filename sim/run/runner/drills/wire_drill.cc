@@ -58,10 +58,15 @@ RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape>
       {steady, draw_wire_transfer(random, false, true)},
       {narrowing, draw_wire_transfer(random, false, random.chance(1, 2))},
       {random.chance(1, 3) ? narrowing : steady,
-       draw_wire_transfer(random, true, random.chance(1, 2))}};
+       draw_wire_transfer(random, true, random.chance(1, 2))},
+      {{.link = *narrowing.later_link}, draw_wire_transfer(random, false, random.chance(1, 2))}};
   if (!stage.start()) return stage.drill().result();
   for (const auto& [place, transfer] : steps) {
-    check_wire(stage.transfer(place, transfer), stage.drill().violations());
+    WireRecord record = stage.transfer(place, transfer);
+    // Only a hedge tells a link that has narrowed from a server that has become slow, and all
+    // reads of so short a transfer may be in flight then.
+    if (place.later_link && !transfer.puts) record.bytes_needed *= 2;
+    check_wire(record, stage.drill().violations());
     ++stage.drill().tally()["wire_transfers"];
   }
   return stage.drill().result();
