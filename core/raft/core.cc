@@ -96,6 +96,8 @@ void Core::on(Persisted persisted) {
   while (!outstanding_.empty() && outstanding_.front().number <= persist_done_) {
     outstanding_.pop_front();
   }
+  // A disk that has just finished a write does not hang, however long the next write has queued.
+  if (!outstanding_.empty()) outstanding_.front().at = now_;
   log_.persisted(persist_done_);
   release_held();
   switch (role()) {

@@ -13,7 +13,7 @@ namespace {
 // So long may a leader lead whose disk does not move, in election timeouts: others commit without
 // it, but who lags needs the log and the snapshots on that disk. A disk that is only slow should
 // not move leadership about.
-constexpr uint64_t kHungDiskTimeouts = 4;
+constexpr uint64_t kHungDiskTimeouts = 6;
 // A probe may be refused, or be sent again, so it is small.
 constexpr size_t kProbeAppendBytesMax = 4 * limits::kKiB;
 
@@ -54,18 +54,13 @@ void Core::tick_leader() {
 }
 
 bool Core::quorum_is_active() {
-  // Nobody could take over from a sole voter.
-  const bool alone = is_quorum(
-      configuration(), [&](const Member& voter) { return same_member(voter, options_.self); });
   return is_quorum(configuration(), [&](const Member& voter) {
-    if (same_member(voter, options_.self)) return alone || own_disk_moves();
+    if (same_member(voter, options_.self)) return true;  // a slow disk still commits
     const Progress* progress = progress_of(voter);
     return progress && (progress->active || !is_silent(voter));
   });
 }
 
-// A leader whose disk hangs is no member of its own quorum, or it would lead for ever while
-// nothing can commit.
 bool Core::own_disk_moves() const {
   if (MUTANT("M30")) return true;
   return outstanding_.empty() || now_ - outstanding_.front().at < options_.election_ticks;
