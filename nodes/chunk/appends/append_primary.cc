@@ -389,8 +389,13 @@ Task<Result<void>> AppendPrimary::store_there(Replica& replica, std::vector<Buff
   request.set_activation(activation_);
   request.set_ordinal(active_.ordinal);
   request.set_file_offset(active_.block.file_offset);
+  // A repetition sends all entries again, which would only make a full link fuller.
+  const rpc::OwnLink& own = parts_.rpc.own_link();
+  const bool is_distant = parts_.rpc.estimate(*address).round_trip_min >= rpc::kWideAreaRoundTrip;
+  const Duration limit = (is_distant ? waits::kCommit : kStoreLimit) +
+                         rpc::stall_allowance(own.may_be_full(parts_.env.now()) ? own.rate : 0);
   CO_TRY_VOID(co_await parts_.rpc.call<proto::AppendStoreReply>(
-      *address, rpc::Method::kAppendStore, std::move(request), kStoreLimit, Buffer::join(entries)));
+      *address, rpc::Method::kAppendStore, std::move(request), limit, Buffer::join(entries)));
   co_return Result<void>();
 }
 
@@ -428,7 +433,7 @@ Task<Result<uint64_t>> AppendPrimary::committed_length(std::shared_ptr<AppendPri
   co_return self->committed_length_;
 }
 
-// Its entries are crossing a link that is not far slower than the links to the other replicas.
+// Its call has not fallen silent, and no replica is ahead of it on a far faster link.
 bool AppendPrimary::keeps_pace(const Replica& replica) const {
   if (replica.failing || replica.shard.node == parts_.node) return false;
   rpc::LinkEstimate link;
@@ -438,13 +443,10 @@ bool AppendPrimary::keeps_pace(const Replica& replica) const {
     if (!address || each->shard.node == parts_.node) continue;
     if (each.get() == &replica)
       link = parts_.rpc.estimate(*address);
-    else
+    else if (each->stored > replica.stored)
       others.push_back(parts_.rpc.estimate(*address).send_rate);
   }
-  return std::max(link.delivered, link.connected) + kReplicaLag +
-                 congestion_allowance(link, link.send_rate) >
-             parts_.env.now() &&
-         !is_far_slower(link.send_rate, median_rate(std::move(others)));
+  return !is_far_slower(link.send_rate, median_rate(std::move(others)));
 }
 
 // Notes the replicas that lack an entry and have made no progress for too long. Returns the first.
