@@ -46,6 +46,19 @@ double cpu_seconds_so_far(std::optional<int> process) {
   return process ? static_cast<double>(process_usage(*process).cpu_us) / 1e6 : 0;
 }
 
+// An agent leads a process group. A mount does its work in a second process of that group.
+double cpu_seconds_of_agent(std::optional<int> leader) {
+  if (!leader) return 0;
+  double sum = 0;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc", error)) {
+    const auto process =
+        static_cast<int>(std::strtol(entry.path().filename().c_str(), nullptr, 10));
+    if (process > 0 && ::getpgid(process) == *leader) sum += cpu_seconds_so_far(process);
+  }
+  return sum;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<NetworkScene>> NetworkScene::make(const std::filesystem::path& directory,
@@ -125,7 +138,7 @@ double NetworkScene::servers_cpu_seconds() const {
 Crossing NetworkScene::measure(const Work& work, std::optional<int> agent) {
   const auto so_far = [&] {
     return Crossing{.traffic = network_->traffic(kClientHost),
-                    .client_cpu_seconds = commands_cpu_seconds_ + cpu_seconds_so_far(agent),
+                    .client_cpu_seconds = commands_cpu_seconds_ + cpu_seconds_of_agent(agent),
                     .servers_cpu_seconds = servers_cpu_seconds(),
                     .bench_cpu_seconds = cpu_seconds_so_far(::getpid())};
   };
