@@ -58,7 +58,8 @@ class Page(unittest.TestCase):
                            for number in (1, 2, 3)],
                 "faults_until": "4s", "until": "4s", "expect": {}}
         for name, change in {"passing": {}, "large": {"workload": [busy]}, "lost": lost,
-                             "failing": {"name": HOSTILE, "expect": {"write_gap_max": "150ms"}}
+                             "failing": {"name": HOSTILE, "expect": {"write_gap_max": "400ms"},
+                                         "cluster": first["cluster"] | {"tick": "50ms"}}
                              }.items():
             (cls.place / f"{name}.scenario").write_text(json.dumps(first | change))
             cls.view(name, "html")
@@ -111,7 +112,7 @@ class Page(unittest.TestCase):
             expect(page.locator("#story")).to_contain_text("power loss for 2 s, while it leads")
             expect(page.locator("#events [aria-current]")).to_have_class("failure")
             expect(page.locator("#state")).to_contain_text("down since 7.000 s")
-            expect(page.locator("#detail")).to_contain_text("The limit is 150ms.")
+            expect(page.locator("#detail")).to_contain_text("The limit is 400ms.")
             self.assertGreater(page.evaluate(FAILURE_PIXELS), 300)
 
     def test_a_loss_opens_when_it_happened_with_idle_lanes_folded(self):
