@@ -34,6 +34,10 @@ void ask_to_avoid_inline(rpc::Reply& reply) {
 }
 
 rpc::Reply redirection(const raft::Core& core, const RaftPeers& peers) {
+  // A removed server hears of no leader, but it may be the only server that its caller knows.
+  const auto& group = core.configuration();
+  if (!core.leader().node && !group.voters.empty() && !group.contains(core.self()))
+    return redirection(group.voters.back().node, peers);
   return redirection(core.leader().node, peers);
 }
 

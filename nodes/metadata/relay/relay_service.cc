@@ -84,9 +84,13 @@ proto::FindLeaderReply RelayService::own_knowledge(const proto::FindLeaderReques
   const auto leader = leader_of(group);
   if (leader) reply.set_leader(leader->to_string());
   reply.set_leads(host != nullptr && host->leading());
-  // A server without a leader may have been removed long ago.
-  if (request.members_digest() == 0 || group != kRootGroup || !leader) return reply;
+  if (request.members_digest() == 0 || group != kRootGroup) return reply;
   const std::vector<Address> members = directory_.servers();
+  // A server without a leader may have been removed long ago, so it lists nothing. A removed server
+  // names one of its successors, for callers that have missed the change.
+  if (host == nullptr && !members.empty())
+    reply.set_leader(members[env_.random().below(members.size())].to_string());
+  if (!leader) return reply;
   if (digest_of_members(members) != request.members_digest())
     for (const Address& member : members) reply.add_members(member.to_string());
   return reply;
