@@ -28,8 +28,9 @@ constexpr size_t kWindowBytes = 2 * limits::kMiB;
 constexpr Duration kUploadWindowLasts = 500ms;
 // Of one call whose bytes were moving when its connection broke.
 constexpr int kResumptionsMax = 3;
-// Who pushes waits until less than half of this is queued (block_writer.cc), then pushes a batch.
-constexpr size_t kQueueBytesMax = 8 * limits::kMiB;
+// Who pushes waits until at most two thirds of this is queued (block_writer.cc), then pushes a
+// batch.
+constexpr size_t kQueueBytesMax = 12 * limits::kMiB;
 constexpr Duration kCallLimit = waits::kShardWork;
 constexpr Duration kAbortLimit = waits::kOpinion;
 constexpr Duration kRetryPause = 100ms;

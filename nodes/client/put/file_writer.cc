@@ -14,7 +14,8 @@ namespace {
 
 constexpr size_t kBatchBytes = 2 * limits::kMiB;
 constexpr size_t kShortQueueBytes = 768 * limits::kKiB;
-constexpr Duration kShortQueueLasts = 6ms;  // at 1 Gbit/s
+constexpr size_t kLongQueueBytes = 8 * limits::kMiB;
+constexpr Duration kLongQueueFrom = 6ms;  // a round trip in which 1 Gbit/s empties a short queue
 constexpr size_t kBlocksAtOnce = 2;
 // A block is placed anew at most so often; the pauses outlast the time after which the leader
 // stops placing blocks on a silent server.
@@ -39,13 +40,16 @@ std::shared_ptr<BlockWriter> FileWriter::make_writer(metadata::PlacedBlock place
   BlockFormat format = format_;
   // A block that cannot be written again has to wait for its servers.
   if (placed.length > write_memory() || attempts_ >= kAttemptsMax) format.stand_in_servers = 0;
-  // Short queues would not fill a long link. The data cells of a kept block cost no more memory.
+  // On a long link, the faster connections must run ahead of the slowest, or the link is idle.
+  // The data cells of a kept block cost no more memory.
   const auto is_far = [this](const metadata::PlacedShard& shard) {
     const auto link = parts_.rpc.estimate(Address::parse(shard.address).value_or(Address()));
-    return !link.local && link.round_trip_min > kShortQueueLasts;
+    const bool measured = link.round_trip_min > Duration();
+    return !link.local &&
+           (measured ? link.round_trip_min : parts_.rpc.own_link().round_trip) > kLongQueueFrom;
   };
-  if (options_.write_memory >= placed.length && std::ranges::any_of(placed.shards, is_far))
-    format.queue_bytes = BlockFormat().queue_bytes;
+  if (write_memory() >= placed.length && std::ranges::any_of(placed.shards, is_far))
+    format.queue_bytes = kLongQueueBytes;
   auto writer = std::make_shared<BlockWriter>(sender_parts(), parts_.options.shard_lag,
                                               std::move(format), std::move(placed));
   writer->on_late([this, id](std::vector<uint32_t> late, bool needed) {
