@@ -108,13 +108,14 @@ TEST_CASE("a connection whose packets are all lost times out") {
 }
 
 TEST_CASE("connections share a narrow link") {
-  const auto narrow = std::make_shared<Bottleneck>(Bottleneck{.bytes_per_second = 100'000});
+  const auto narrow =
+      std::make_shared<Bottleneck>(Bottleneck{.bytes_per_second = 100'000, .queue = 3s});
   TroubledTransfers scene({100'000, 100'000}, {.bottlenecks = {narrow}});
   scene.world.run_for(5s);
   for (const auto& transfer : scene.transfers) CHECK(transfer.received == transfer.sent);
   const Duration both = std::max(scene.took(0), scene.took(1));
   CHECK(both > 2090ms);  // with the headers
-  CHECK(both < 2500ms);
+  CHECK(both < 2150ms);
 }
 
 TEST_CASE("a link changes one byte of a packet, and TLS delivers none of them") {
