@@ -164,6 +164,7 @@ TEST_CASE("a leader that needs longer than an attempt gets more time from then o
 TEST_CASE("a slow name server delays requests, and a dead name server is named") {
   for (const bool down : {false, true}) {
     DistantCaller scene;
+    scene.link(0, 80ms, 100ms);  // so that no follower answers a round trip before the leader
     scene.world.fabric().set_name_service(scene.client, {.delay = 12s, .down = down});
     const std::string error = scene.change(5);
     CHECK_MESSAGE((down ? error.contains("look-up") : error.empty()), error);
