@@ -25,6 +25,7 @@ Scenario leader_is_killed() {
 
 TEST_CASE("an expectation that is not met is told by name, with its limit, and marked in time") {
   Scenario scenario = leader_is_killed();
+  scenario.workload.front().think = 5ms;  // so that only the election makes a gap
   scenario.expect.write_gap_max = 150ms;
   const RunResult result = run_scenario(scenario, 1, {});
   REQUIRE_FALSE(result.ok());
