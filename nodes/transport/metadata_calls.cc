@@ -62,8 +62,9 @@ struct MetadataCalls::Search {
   size_t tried = 0;  // servers, since the last pause
   int redirects = 0;
   int postponements = 0;
-  Instant attempted{};  // when the last attempt began
-  int new_ways = 0;     // leaders and relays that inquiries have named since the last pause
+  bool outlasted = false;  // a server has used up a whole attempt since the last pause
+  Instant attempted{};     // when the last attempt began
+  int new_ways = 0;        // leaders and relays that inquiries have named since the last pause
   int doubtful_attempts = 0;
   bool refused = true;  // nothing but refused connections so far
   std::optional<Address> redirect;
@@ -298,8 +299,10 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
     outcome.reply = fail(std::move(parsed).error());
     // The server was there and needed longer. Later requests get more time, too.
     if (outcome.reply.error().is(Code::kUnknown) && env_.now() >= search.attempted + limit &&
-        rpc_.estimate(to).heard > search.attempted + limit / 2)
+        rpc_.estimate(to).heard > search.attempted + limit / 2) {
       slow_answer_ = std::max(slow_answer_, limit);
+      search.outlasted = true;
+    }
     co_return fail(co_await after_failure(search, to, std::move(outcome)));
   }
   search.refused = false;
@@ -362,10 +365,12 @@ Task<Error> MetadataCalls::after_failure(Search& search, Address to, Ways::Outco
   co_return error;
 }
 
+// A repetition leaves time for another, because the answer may have been lost and not late.
 Duration MetadataCalls::limit_of_attempt(const Search& search) const {
-  const Duration limit =
-      std::max(options_.attempt_limit, std::min(2 * slow_answer_, waits::kOperation));
-  return std::min(limit, search.deadline - env_.now());
+  const Duration left = search.deadline - env_.now();
+  const Duration stretched = std::min(
+      {2 * slow_answer_, waits::kOperation, search.doubtful_attempts > 0 ? left / 2 : left});
+  return std::min(std::max(options_.attempt_limit, stretched), left);
 }
 
 void MetadataCalls::note_answer(const Search& search, const Address& server) {
@@ -425,7 +430,8 @@ Task<> MetadataCalls::pause(Search& search) {
   const Duration most = std::clamp(waited / kPauseShare, kPauseMin, kPauseMax);
   const auto half = static_cast<uint64_t>(most.count()) / 2;
   const Instant until = env_.now() + Duration(env_.random().between(half, 2 * half));
-  co_await env_.sleep_until(std::min(until, search.end()));
+  if (!std::exchange(search.outlasted, false))
+    co_await env_.sleep_until(std::min(until, search.end()));
   search.tried = 0;
   search.new_ways = 0;
   search.silent.reset();

@@ -154,7 +154,7 @@ TEST_CASE("at 2 Mbit/s, long and queued requests neither fail nor are sent twice
 TEST_CASE("a leader that needs longer than an attempt gets more time from then on") {
   DistantCaller scene;
   scene.work = 4500ms;
-  CHECK_NE(scene.change(1), "");  // attempts of 2, 4 and 4 seconds
+  CHECK_NE(scene.change(1), "");  // no attempt has more than 4 seconds
   CHECK_EQ(scene.change(1), "");
   scene.requests = 0;
   CHECK_EQ(scene.change(1), "");

@@ -6,6 +6,7 @@
 
 #include "core/namespace/partition/steps.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/proto/raft_codec.h"
 #include "core/rpc/frame.h"
@@ -21,6 +22,14 @@ bool advances_the_clock(const raft::Entry& entry) {
   if (entry.kind != raft::EntryKind::kNormal) return false;
   const auto command = proto::decode_command(entry.payload.text());
   return command && std::holds_alternative<metadata::AdvanceTrash>(command->operation);
+}
+
+// Clients ask on a timer, and no operation waits for the answer.
+bool asks_for_members(const rpc::FrameHeader& header, std::string_view body) {
+  proto::FindLeaderRequest request;
+  return header.method == std::to_underlying(rpc::Method::kFindLeader) &&
+         request.ParseFromString(std::string(body.substr(0, header.message_bytes))) &&
+         request.members_digest() != 0;
 }
 
 }  // namespace
@@ -50,7 +59,8 @@ void CostMeter::sent(const Transmission& transmission) {
     const bool one_way = header->type == rpc::FrameType::kOneWay;
     if (one_way && header->method == std::to_underlying(rpc::Method::kRaftMessages))
       count_raft(transmission, rest.substr(0, header->message_bytes));
-    else if (one_way || header->type == rpc::FrameType::kRequest)
+    else if (one_way ||
+             (header->type == rpc::FrameType::kRequest && !asks_for_members(*header, rest)))
       ++calls;
     rest.remove_prefix(std::min(rest.size(), size_t{header->message_bytes} + header->bulk_bytes));
   }
