@@ -16,6 +16,11 @@ bool is_short_read(const ShardReads::Request& request) {
   return request.range.length <= limits::kSharedReadBytesMax;
 }
 
+// Stored bytes that wait for seconds may leave the server's memory, and are then sent twice.
+bool delays_replies(const rpc::OwnLink& link, Instant now) {
+  return link.rate < limits::kMiB && link.may_be_full(now);
+}
+
 void encode_read(const ShardReads::Request& read, proto::ShardReadRequest& out) {
   out.mutable_name()->set_block(read.name.block.value);
   out.mutable_name()->set_shard(read.name.shard);
@@ -158,7 +163,8 @@ void ShardReads::send_frame(std::vector<Read*> members) {
     read->place_ = frame->members.size();
     frame->members.push_back({&read->changed_, read->request_.range.length, std::nullopt});
   }
-  frame->reader_verifies = members.size() == 1 && !members.front()->mismatched_;
+  frame->reader_verifies = members.size() == 1 && !members.front()->mismatched_ &&
+                           !delays_replies(rpc_.own_link(), env_.now());
   message.set_reader_verifies(frame->reader_verifies);
   shared_ += members.size() - 1;
   auto call =
