@@ -254,6 +254,12 @@ TEST_CASE("two servers never share a data directory, and one that is asked to st
     Running alone(cluster.scratch(), serve);
     REQUIRE(
         comes_true([&] { return cluster.dogfs({"put", "/dev/null", "/" + kind}).exit_code == 0; }));
+    // An empty file needs no chunk server, which may not handle signals yet.
+    REQUIRE(comes_true([&] {
+      const std::string status = read_file("/proc/" + std::to_string(alone.pid()) + "/status");
+      const auto caught = std::stoull(status.substr(status.find("SigCgt:") + 7), nullptr, 16);
+      return (caught >> (SIGTERM - 1) & 1) != 0;
+    }));
     alone.signal(SIGTERM);
     CHECK_EQ(alone.wait().exit_code, 0);
     CHECK_EQ(cluster.control({"start", name}).exit_code, 0);
