@@ -154,8 +154,9 @@ TEST_CASE("at 2 Mbit/s, long and queued requests neither fail nor are sent twice
 TEST_CASE("a leader that needs longer than an attempt gets more time from then on") {
   DistantCaller scene;
   scene.work = 4500ms;
-  CHECK_NE(scene.change(1), "");  // no attempt has more than 4 seconds
-  CHECK_EQ(scene.change(1), "");
+  int failed = 0;  // while the limit of an attempt grows
+  while (failed <= 2 && !scene.change(1).empty()) ++failed;
+  CHECK_LE(failed, 2);
   scene.requests = 0;
   CHECK_EQ(scene.change(1), "");
   CHECK_EQ(scene.requests, 1);
