@@ -165,8 +165,10 @@ Task<std::optional<Duration>> TransferProbes::time_train(Address peer, Buffer lo
   }
   // TCP may pace a window over half of a round trip, in each direction.
   const Duration pacing = std::min(usual, rpc_.estimate(peer).round_trip_min);
-  const Duration excess = std::max(pair - (2 * usual) - pacing, Duration());
-  co_return excess* kTrainPairs;
+  // On a long link, a window that is still small costs another round trip in each direction.
+  const Duration by_distance = pacing >= rpc::kWideAreaRoundTrip ? 3 * pacing : pacing;
+  const Duration excess = kTrainPairs * std::max(pair - (2 * usual) - by_distance, Duration());
+  co_return excess;
 }
 
 }  // namespace dogfs::nodes
