@@ -116,8 +116,12 @@ bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
                                 (age >= distance_allowance(link) && link.congested > lately &&
                                  is_far_slower(link.receive_rate, others));
   if (link.congested > lately && !is_servers_fault) return false;
-  asked.budgeted =
-      parts_.health.hedges().spend(asked.range.length, is_servers_fault || !link_is_full);
+  // While other connections fill the link, they may be the reason why this connection is slow.
+  const bool has_rivals = std::ranges::any_of(block_.shards, [&](const auto& other) {
+    return other.index != index && link_to(other).congested > lately;
+  });
+  asked.budgeted = parts_.health.hedges().spend(asked.range.length,
+                                                (is_servers_fault && !has_rivals) || !link_is_full);
   return asked.budgeted;
 }
 
