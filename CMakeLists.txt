@@ -47,7 +47,7 @@ dogfs_library(capability  nodes/capability LINK trust chunk ec namespace_api)
 dogfs_library(transport   nodes/transport  LINK capability rpc chunk ec namespace_api placement proto)
 
 # What a user's program links.
-dogfs_library(client_api   nodes/client/api   LINK env namespace_api placement)
+dogfs_library(client_api   nodes/client/api   LINK rpc namespace_api placement)
 dogfs_library(client_lease nodes/client/lease LINK transport)
 dogfs_library(client_read  nodes/client/read  LINK client_api client_lease encryption)
 dogfs_library(client_put   nodes/client/put   LINK client_read)

@@ -20,7 +20,7 @@
 #include "core/rpc/outbox.h"
 #include "core/rpc/own_link.h"
 #include "core/rpc/pending_call.h"
-#include "core/rpc/round_trips.h"
+#include "core/rpc/progress/round_trips.h"
 #include "core/rpc/types.h"
 
 namespace dogfs::rpc {

@@ -13,7 +13,6 @@
 // address fail at once until the back-off is over: whoever retries keeps its own pace.
 //
 // A call's `limit` bounds silence, not duration (README.md, "Time limits").
-//
 // Cancelling a call tells the server, which cancels the handler.
 
 #include <concepts>

@@ -11,7 +11,7 @@
 
 #include "core/base/time.h"
 #include "core/env/network.h"
-#include "core/rpc/inflow.h"
+#include "core/rpc/progress/inflow.h"
 #include "core/rpc/types.h"
 
 namespace dogfs {

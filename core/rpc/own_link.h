@@ -1,5 +1,6 @@
 #pragma once
-// OwnLink: what all connections of one Client have seen together. Owned by the Client.
+// OwnLink: what all connections of one Client have seen together. It tells a full link of this
+// machine from a slow server. Owned by the Client, and written by its channels; one thread.
 
 #include "core/base/time.h"
 #include "core/env/event.h"

@@ -1,7 +1,7 @@
 #pragma once
 // The fixed durations that wait for a peer, each with its reason. They bound silence, not the
 // duration of a transfer, and a call stretches them on a long link (README.md, "Time limits").
-// tools/manual/network.md lists them.
+// tools/manual/data/network.md lists them.
 
 #include "core/base/time.h"
 

@@ -8,8 +8,8 @@
 #include "core/chunk/shard_file.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
-#include "core/rpc/inflow.h"
 #include "core/rpc/message_codec.h"
+#include "core/rpc/progress/inflow.h"
 #include "core/rpc/types.h"
 #include "nodes/capability/guard.h"
 

@@ -27,7 +27,7 @@
 #include "core/crypto/key.h"
 #include "core/env/task.h"
 #include "core/placement/reserve.h"
-#include "core/rpc/inflow.h"
+#include "core/rpc/progress/inflow.h"
 
 namespace dogfs {
 class Env;

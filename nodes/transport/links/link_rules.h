@@ -1,5 +1,6 @@
 #pragma once
-// Rules that tell a slow server from a slow network, by the estimates of core/rpc. Pure functions.
+// Rules that tell a slow server from a slow network, by the estimates of core/rpc. Readers, writers
+// and the primaries of append blocks share them; ../README.md has the cases. Pure functions.
 
 #include <vector>
 

@@ -7,7 +7,7 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-PAGE = ROOT / "tools/manual/network.md"
+PAGE = ROOT / "tools/manual/data/network.md"
 HEAD = "| limit | name in the source | applies to |\n|---|---|---|\n"
 ROW = re.compile(r"((?:^// .*\n)+)inline constexpr Duration (\w+) = (\d+)(\w+);", re.M)
 

@@ -1,4 +1,4 @@
-#include "core/rpc/inflow.h"
+#include "core/rpc/progress/inflow.h"
 
 #include <algorithm>
 #include <utility>
