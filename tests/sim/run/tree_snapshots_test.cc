@@ -15,6 +15,7 @@
 #include "core/env/nursery.h"
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/procedures/conversions.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/appender.h"
 #include "nodes/transport/session.h"
@@ -166,7 +167,25 @@ SnapshotStep snapshot_open_files(Desk desk) {
   co_return co_await SnapshotStage::delete_all(desk);
 }
 
+SnapshotStep convert_file_that_left_its_snapshot(Desk desk) {
+  const placement::Policy strong = *placement::Policy::parse("rep-3");
+  CO_TRY_VOID(co_await desk.client.make_directory("/tree/strong", false, strong));
+  nodes::MemorySource source(std::string(200'000, 'x'));
+  CO_TRY_VOID(co_await desk.client.put("/tree/strong/file", source, {}));
+  CO_TRY_VOID(co_await nodes::create_tree_snapshot(desk.client, {"/tree", "strong"}));
+  CO_TRY_VOID(co_await desk.client.rename("/tree/strong/file", "/tree/file"));
+  CO_TRY_VOID(co_await procedures::convert_tree(desk.client, "/tree"));
+  co_await desk.env.sleep(40s);
+  CO_TRY(status, co_await desk.client.cluster_status());
+  CHECK_EQ(status.counters.conversions + status.counters.converting_blocks, 0);
+  co_return Result<void>();
+}
+
 }  // namespace
+
+TEST_CASE_FIXTURE(SnapshotStage, "a conversion ends although a file and its snapshot disagree") {
+  run(convert_file_that_left_its_snapshot);
+}
 
 TEST_CASE_FIXTURE(SnapshotStage, "a tree snapshot costs the same at any size") {
   const char* wanted = std::getenv("DOGFS_TEST_FILES");  // NOLINT(concurrency-mt-unsafe)

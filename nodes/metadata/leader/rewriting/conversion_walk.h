@@ -24,6 +24,10 @@ class ConversionWalk {
   // Looks at one more row, which may need no step.
   Found next(const metadata::Tables& tables);
   bool at_end() const { return levels_.empty() && !old_row_ && old_.blocks.empty(); }
+  // The walk visits all names first, and then the old rows that snapshots keep.
+  bool past_names() const { return levels_.empty(); }
+  void skip_names() { levels_.clear(); }
+  void skip_old_rows() { old_row_.reset(); }
 
  private:
   struct Level {

@@ -90,6 +90,7 @@ bool TreeConversions::begin_pass(InodeId top, Job& job, metadata::RowBudget& bud
   while (!job.uploads.empty() && !tables.uploads().contains(job.uploads.back()))
     job.uploads.pop_back();
   job.walk.emplace(tables, top);
+  if (job.files_converted) job.walk->skip_names();
   job.visited = 0;
   job.failed = false;
   job.unfinished = !job.uploads.empty();
@@ -103,6 +104,7 @@ std::optional<TreeConversions::Proposal> TreeConversions::gather(Job& job,
   for (size_t written = 0; budget.left() && written < kMarkedRowsPerEntry &&
                            batch.steps.size() < limits::kConversionStepMax;
        ++job.visited, budget.spend()) {
+    if (job.step.index() == 0) order_snapshots_last(job);
     if (job.step.index() == 0 && job.walk->at_end()) break;
     if (job.step.index() == 0) job.step = job.walk->next(tables);
     auto* file = std::get_if<metadata::FileStep>(&job.step);
@@ -124,6 +126,15 @@ std::optional<TreeConversions::Proposal> TreeConversions::gather(Job& job,
   }
   if (batch.steps.empty()) return std::nullopt;
   return Proposal{std::move(batch), false};
+}
+
+// A file that moved to a weaker directory and its snapshot demand different storage policies for
+// one block. Passes over both would recode that block for ever. So the later passes finish the
+// files first, and then only strengthen blocks for snapshots.
+void TreeConversions::order_snapshots_last(Job& job) {
+  if (job.passes <= kPassOfSharedBlocks || job.files_converted || !job.walk->past_names()) return;
+  job.files_converted = !job.unfinished && !job.failed;
+  if (!job.files_converted) job.walk->skip_old_rows();
 }
 
 void TreeConversions::follow(Job& job, const metadata::FileProgress& progress) {

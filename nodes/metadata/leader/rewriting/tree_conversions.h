@@ -26,6 +26,7 @@ class TreeConversionsTerm {
     uint64_t visited = 0;
     bool unfinished = false;  // this pass has changed a row, or met a marked block
     bool failed = false;
+    bool files_converted = false;  // only the blocks of snapshots remain
     bool awaits_blocks = false;
     Instant next_pass{};
   };
@@ -47,6 +48,7 @@ class TreeConversions final : public LeaderLoopWith<TreeConversionsTerm> {
   Task<> advance(InodeId top, Job& job);
   bool begin_pass(InodeId top, Job& job, metadata::RowBudget& budget);
   std::optional<Proposal> gather(Job& job, metadata::RowBudget& budget);
+  static void order_snapshots_last(Job& job);
   static void follow(Job& job, const metadata::FileProgress& progress);
   Task<> end_pass(InodeId top, Job& job);
 };
