@@ -1,6 +1,6 @@
 #pragma once
 // The address sanitizer slows the simulator twentyfold. Tests that only count the work of large
-// runs skip themselves there; the release build runs them.
+// runs, or check the simulator's own tables, skip themselves there. The release build runs them.
 
 namespace dogfs {
 

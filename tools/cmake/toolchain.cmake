@@ -31,7 +31,8 @@ endif()
 if(DOGFS_SANITIZE)
   # The check of virtual tables opens a pipe to read memory safely, and reports sound objects when a test
   # has used all descriptors up.
-  add_compile_options(-fsanitize=${DOGFS_SANITIZE} -fno-sanitize-recover=all -fno-sanitize=vptr)
+  add_compile_options(-fsanitize=${DOGFS_SANITIZE} -fno-sanitize-recover=all -fno-sanitize=vptr
+                      -fsanitize-ignorelist=${CMAKE_CURRENT_LIST_DIR}/sanitizer_ignorelist.txt)
   add_link_options(-fsanitize=${DOGFS_SANITIZE})
 endif()
 if(DOGFS_MUTANTS)

@@ -199,7 +199,9 @@ inline std::string shard_bytes(StripeShape shape, const std::string& block, uint
 inline std::string block_text(size_t size, uint64_t seed) {
   Random random(seed);
   std::string text(size, '\0');
-  for (char& c : text) c = static_cast<char>(random.next());
+  // Plain pointers, because tests are compiled without the optimiser.
+  for (char *at = text.data(), *end = at + size; at != end; ++at)
+    *at = static_cast<char>(random.next());
   return text;
 }
 

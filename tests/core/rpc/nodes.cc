@@ -1,5 +1,7 @@
 #include "tests/core/rpc/nodes.h"
 
+#include <cstring>
+
 namespace dogfs::rpc::testing {
 namespace {
 
@@ -78,11 +80,11 @@ Nodes::Setup echo_setup(Duration delay_max) {
 
 Buffer pattern(size_t size, uint64_t seed) {
   MutableBuffer bytes(size);
+  uint8_t* const data = bytes.data();
   Random random(seed);
   for (size_t i = 0; i < size; i += 8) {
     const uint64_t word = random.next();
-    for (size_t j = i; j < std::min(size, i + 8); ++j)
-      bytes.data()[j] = static_cast<uint8_t>(word >> (8 * (j - i)));
+    std::memcpy(data + i, &word, size - i < 8 ? size - i : 8);
   }
   return std::move(bytes).freeze();
 }

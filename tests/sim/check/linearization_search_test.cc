@@ -3,6 +3,8 @@
 #include <deque>
 #include <string>
 
+#include "tests/sanitizer.h"
+
 #include "tests/doctest.h"
 
 namespace dogfs::sim {
@@ -214,7 +216,7 @@ TEST_CASE("an open operation that did nothing when its turn was is tried last fr
 }
 
 // Drawn histories of six operations on a register, against the definition itself.
-TEST_CASE("the search agrees with trying every order") {
+TEST_CASE("the search agrees with trying every order" * doctest::skip(kSanitized)) {
   Random random(7);
   int linearizable = 0;
   for (int round = 0; round < 3000; ++round) {

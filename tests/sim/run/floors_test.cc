@@ -10,6 +10,8 @@
 #include "sim/run/scenario/format/scenario_json.h"
 #include "sim/run/workloads/workloads.h"
 
+#include "tests/sanitizer.h"
+
 #include "tests/doctest.h"
 
 namespace dogfs::sim {
@@ -62,7 +64,7 @@ TEST_CASE("neither one rich seed nor other stretches make up for a poor stretch"
   CHECK(describe(missed.front()).contains(" in 1 of the seeds 211..410, "));
 }
 
-TEST_CASE("5,000 seeds are excused one poor stretch, and not two") {
+TEST_CASE("5,000 seeds are excused one poor stretch, and not two" * doctest::skip(kSanitized)) {
   Coverage coverage;
   cover_seeds(coverage, 1, 5000, tally_at_all_floors());
   cover_seeds(coverage, 1, 200, {});
@@ -72,7 +74,8 @@ TEST_CASE("5,000 seeds are excused one poor stretch, and not two") {
 }
 
 // The workload's figures are those of a real run without it; all other floors are kept.
-TEST_CASE("a workload that is switched off breaks its floors within 200 seeds") {
+TEST_CASE("a workload that is switched off breaks its floors within 200 seeds" *
+          doctest::skip(kSanitized)) {
   const auto scenario = parse_scenario(
       R"({"name": "bare", "cluster": {"metadata": 1, "chunk": 3, "policy": "rep-3"}, "faults": [],
           "until": "3s", "workload": [{"clients": 1, "until": "3s", "mix": {"stat": 1}}]})",

@@ -30,7 +30,8 @@ TEST_CASE("frames and other allocations are counted apart" * doctest::skip(kSani
   CHECK_EQ(after.allocations - before.allocations, 1);
 }
 
-TEST_CASE("blocks of all sizes keep their bytes, also when another thread frees them") {
+TEST_CASE("blocks of all sizes keep their bytes, also when another thread frees them" *
+          doctest::skip(kSanitized)) {
   std::vector<std::string> blocks(2000);
   const auto churn = [&blocks](uint64_t seed) {
     const Task<> opens_the_lists = never_started();

@@ -1,11 +1,13 @@
 #include "sim/run/runner/network/network_run.h"
 
+#include "tests/sanitizer.h"
+
 #include "tests/doctest.h"
 
 namespace dogfs::sim {
 namespace {
 
-TEST_CASE("every interface nearly fills a simulated link") {
+TEST_CASE("every interface nearly fills a simulated link" * doctest::skip(kSanitized)) {
   using enum NetworkWork;
   const NetworkRun run{.bytes_per_second = 500'000,
                        .round_trip = 20ms,

@@ -12,6 +12,8 @@
 #include "sim/run/runner/swarm/swarm.h"
 #include "sim/run/scenario/format/json_schema.h"
 
+#include "tests/sanitizer.h"
+
 #include "tests/doctest.h"
 
 namespace dogfs::sim {
@@ -459,7 +461,7 @@ TEST_CASE("shares of packets, steps back and changes of builds are read as they 
   CHECK(parse_scenario(format_scenario(*read), "mixed").value() == *read);
 }
 
-TEST_CASE("every member that the schema describes is read") {
+TEST_CASE("every member that the schema describes is read" * doctest::skip(kSanitized)) {
   const json schema = json::parse(scenario_schema());
   const json whole = json::parse(kWhole);
   Described left = members_of(schema);
