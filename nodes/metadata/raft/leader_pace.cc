@@ -69,6 +69,14 @@ bool has_voter_to_probe(const RaftHost* host) {
 }  // namespace
 
 Task<> LeaderPace::run() {
+  co_await nursery(env_, [this](Nursery& children) {
+    children.spawn(port_.run());
+    children.spawn(watch_port());
+    return watch_commits();
+  });
+}
+
+Task<> LeaderPace::watch_commits() {
   for (;;) {
     const Instant due = env_.now() + kLookAtPaceEvery;
     co_await env_.sleep_until(due);
@@ -172,7 +180,12 @@ Task<> LeaderPace::hand_over(RaftHost& host, Heir heir) {
   const std::vector<raft::Member> voters = host.core().configuration().voters;
   const auto member = std::ranges::find(voters, heir.node, &raft::Member::node);
   if (member == voters.end()) co_return;
-  if (heir.for_processor)
+  if (heir.cause == Cause::kPort)
+    env_.log().warning(
+        "this server hands group {} to node {}, because its own link drops large packets; compare "
+        "this machine's MTU with that of its switch port",
+        group_id(host), heir.node);
+  else if (heir.cause == Cause::kProcessor)
     env_.log().warning(
         "this server hands group {} to node {}, whose processor is much faster; check this "
         "machine's load and its CPU limits",
@@ -198,6 +211,10 @@ Task<bool> LeaderPace::would_be_slow(RaftHost& host, NodeId successor) {
   const std::vector<NodeId> voters = voter_nodes(host);
   const Survey own = co_await survey(peers);
   if (own.were_slow.contains(successor) && co_await has_slow_processor(successor)) co_return true;
+  if (own.unfit.contains(successor)) {
+    const std::set<NodeId> asked{successor};
+    if (co_await port_.blocked_among(asked) == asked) co_return true;
+  }
   std::map<NodeId, Survey> theirs;
   co_await ask_round_trips(successor, peers, theirs);
   // An older build measures nothing.
@@ -328,7 +345,8 @@ Task<Result<rpc::Reply>> LeaderPace::answer(rpc::Call call) {
   reply.set_was_slow(was_slow());
   const RaftHost& root = raft_.host();
   reply.set_sync_microseconds(in_microseconds(own_sync_time()));
-  reply.set_unfit(!root.started() || root.core().is_short_of_space(root.core().self()) || unfit_());
+  reply.set_unfit(!root.started() || root.core().is_short_of_space(root.core().self()) ||
+                  unfit_() || !blocked_peers_.empty());
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 

@@ -1,8 +1,9 @@
 #pragma once
 // LeaderPace: hands a group over when another voter would commit several times faster than this
-// leader, or has a much faster processor, and answers the probes of other servers (README.md).
-// Nothing is sent while commits and reads are quick. Owned by the metadata node; one thread.
+// leader, or has a much faster processor, or when this server's port drops large packets. It also
+// answers the probes of other servers (README.md). Owned by the metadata node; one thread.
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -11,6 +12,7 @@
 
 #include "core/rpc/server.h"
 #include "nodes/metadata/raft/commit_time.h"
+#include "nodes/metadata/raft/port_check.h"
 #include "nodes/metadata/raft/raft_server.h"
 
 namespace dogfs::nodes {
@@ -37,12 +39,14 @@ class LeaderPace {
     std::set<NodeId> unfit;
     std::set<NodeId> were_slow;  // see was_slow()
   };
+  enum class Cause : uint8_t { kCommitTime, kProcessor, kPort };
   struct Heir {
     NodeId node;
     Duration leader_time;
-    bool for_processor = false;
+    Cause cause = Cause::kCommitTime;
   };
 
+  Task<> watch_commits();
   Task<std::map<GroupId, Heir>> find_heirs(std::vector<RaftHost*> hosts);
   Task<> hand_over(RaftHost& host, Heir heir);
   Task<Survey> survey(std::set<NodeId> peers);
@@ -56,6 +60,9 @@ class LeaderPace {
   uint64_t bytes_moved() const;
   Task<Result<rpc::Reply>> answer(rpc::Call call);
   Duration own_sync_time();
+  // leader_pace_port.cc
+  Task<> watch_port();
+  Task<> check_port();
   // leader_pace_processor.cc
   Task<> check_processor();
   Task<std::set<NodeId>> faster_processors(std::set<NodeId> peers);
@@ -71,6 +78,8 @@ class LeaderPace {
   RaftServer& raft_;
   const std::function<bool()> unfit_;
   const rpc::Server* server_ = nullptr;
+  PortCheck port_{env_, raft_};
+  std::set<NodeId> blocked_peers_;  // empty unless this server's port drops large packets
   uint64_t handovers_ = 0;
   Instant next_processor_test_ = Instant::min();
   std::optional<Instant> left_for_processor_;

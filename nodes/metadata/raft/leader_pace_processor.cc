@@ -92,7 +92,7 @@ Task<> LeaderPace::hand_to_faster(RaftHost& host, std::set<NodeId> faster) {
     const NodeId heir = voters[(first + i) % voters.size()].node;
     if (!faster.contains(heir) || co_await would_be_slow(host, heir)) continue;
     co_return co_await hand_over(
-        host, {.node = heir, .leader_time = kSlowTransferLasts, .for_processor = true});
+        host, {.node = heir, .leader_time = kSlowTransferLasts, .cause = Cause::kProcessor});
   }
 }
 

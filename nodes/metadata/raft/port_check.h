@@ -1,0 +1,34 @@
+#pragma once
+// PortCheck: finds out whether this server's own port drops large packets. Raft does not notice
+// that: heartbeats pass, and large requests never arrive. Echoes use connections of their own,
+// because a dropped packet blocks its connection. Owned by a LeaderPace; one thread.
+
+#include <set>
+
+#include "core/base/ids.h"
+#include "core/env/env.h"
+#include "core/env/task.h"
+#include "core/rpc/client.h"
+#include "nodes/metadata/raft/raft_server.h"
+
+namespace dogfs::nodes {
+
+class PortCheck {
+ public:
+  PortCheck(Env& env, RaftServer& raft) : env_(env), raft_(raft), echoes_(env, raft.identity()) {}
+
+  // Keeps the connections, for ever.
+  Task<> run() { return echoes_.run(); }
+
+  // The peers that answer small requests, while echoes get stuck twice in a row.
+  Task<std::set<NodeId>> blocked_among(std::set<NodeId> peers);
+
+ private:
+  Task<> probe(NodeId peer, std::set<NodeId>& blocked);
+
+  Env& env_;
+  RaftServer& raft_;
+  rpc::Client echoes_;
+};
+
+}  // namespace dogfs::nodes
