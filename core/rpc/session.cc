@@ -96,7 +96,8 @@ Call Session::make_call(Frame frame) const {
   if (frame.header.deadline_ms != 0)
     call.deadline = env_.now() + std::min<Duration>(limits::kCallDeadlineMax,
                                                     frame.header.deadline_ms * Duration(1ms));
-  if (call.method == Method::kShardBegin) call.inflow = connection_.inflow();
+  if (call.method == Method::kShardBegin || call.method == Method::kShardWrite)
+    call.inflow = connection_.inflow();
   if (call.method == Method::kRelay) {
     Voucher voucher{.peer = peer_, .greeting = connection_.greeting()};
     if (const TlsProof* proof = connection_.proof()) voucher.proof = *proof;

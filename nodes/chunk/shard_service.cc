@@ -101,7 +101,7 @@ void ShardService::register_with(rpc::Server& server) {
       Method::kShardWrite, [this](proto::ShardWriteRequest request, Call call) {
         const Guard guard = guard_of(call);
         return timed(std::move(call.peer),
-                     write(guard, std::move(request),
+                     write(guard, std::move(request), std::move(call.inflow),
                            {std::move(call.bulk), call.bulk_crc, std::move(call.bulk_pieces)}));
       });
   server.handle<proto::ShardFinishRequest>(Method::kShardFinish,
@@ -157,10 +157,11 @@ ShardService::Answered<proto::ShardBeginReply> ShardService::begin(
   co_return answer;
 }
 
-ShardService::Answered<proto::ShardWriteReply> ShardService::write(Guard guard,
-                                                                   proto::ShardWriteRequest request,
-                                                                   chunk::CheckedBytes bytes) {
+ShardService::Answered<proto::ShardWriteReply> ShardService::write(
+    Guard guard, proto::ShardWriteRequest request, std::shared_ptr<const rpc::Inflow> inflow,
+    chunk::CheckedBytes bytes) {
   if (guard.checks()) CO_TRY_VOID(uploads_.check_owner(request.upload(), guard.client()));
+  uploads_.follow(request.upload(), std::move(inflow));
   CO_TRY_VOID(co_await uploads_.write(request.upload(), request.offset(), std::move(bytes)));
   co_return rpc::Answer<proto::ShardWriteReply>{};
 }

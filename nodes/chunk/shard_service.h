@@ -69,6 +69,7 @@ class ShardService {
                                          std::shared_ptr<const rpc::Inflow> inflow,
                                          chunk::CheckedBytes bytes);
   Answered<proto::ShardWriteReply> write(Guard guard, proto::ShardWriteRequest request,
+                                         std::shared_ptr<const rpc::Inflow> inflow,
                                          chunk::CheckedBytes bytes);
   Answered<proto::ShardFinishReply> finish(Guard guard, proto::ShardFinishRequest request);
   Answered<proto::ShardAbortReply> abort(Guard guard, proto::ShardAbortRequest request);

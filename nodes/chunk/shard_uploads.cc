@@ -177,6 +177,13 @@ Result<void> ShardUploads::check_owner(uint64_t upload,
   return fail(Code::kDenied, "upload {} was begun by another client", upload);
 }
 
+void ShardUploads::follow(uint64_t upload, std::shared_ptr<const rpc::Inflow> inflow) {
+  const auto found = uploads_.find(upload);
+  if (found == uploads_.end()) return;
+  found->second->uploader.inflow = std::move(inflow);
+  found->second->hear(env_.now());
+}
+
 // Only what has ended is forgotten; the store bounds what has not.
 void ShardUploads::forget_oldest() {
   if (uploads_.size() < limits::kUploadsRememberedMax) return;

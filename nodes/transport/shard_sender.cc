@@ -361,8 +361,14 @@ Task<Result<rpc::Reply>> ShardSender::call_once(rpc::Method method, Buffer messa
 Task<Result<rpc::Reply>> ShardSender::call(rpc::Method method, Buffer message,
                                            chunk::CheckedBytes bulk) {
   const Instant begun = env_.now();
+  // The server learns whose bytes a frame holds only at its end, which may be too late on a narrow
+  // link. So an empty write, which the server refuses, first ties the upload to a new connection.
+  const bool writes = method == rpc::Method::kShardWrite;
+  bool announces = writes && !rpc_.is_connected(target_.address);
   for (int refusals = 0, resumptions = 0;;) {
-    auto reply = co_await call_once(method, message, bulk);
+    chunk::CheckedBytes sent = announces ? chunk::CheckedBytes() : bulk;
+    auto reply = co_await call_once(method, message, std::move(sent));
+    if (std::exchange(announces, false) && (reply || reply.error().is(Code::kInvalid))) continue;
     if (!reply && resumptions++ < kResumptionsMax)
       last_progress_ = std::max(last_progress_, link().delivered);
     if (reply) last_progress_ = env_.now();
@@ -374,6 +380,7 @@ Task<Result<rpc::Reply>> ShardSender::call(rpc::Method method, Buffer message,
     }
     const bool again = !reply && worth_retrying(reply.error(), std::max(begun, last_progress_));
     if (!again) co_return reply;
+    announces = writes;
     co_await env_.sleep(kRetryPause);
   }
 }
