@@ -58,6 +58,15 @@ Error no_space(uint64_t primary_bytes, size_t others) {
                       primary_bytes / limits::kMiB, more)};
 }
 
+// When one of these servers last reported that bytes keep arriving.
+Instant last_delivery(const rpc::Client& rpc, const std::vector<metadata::PlacedShard>& replicas) {
+  Instant last = Instant::min();
+  for (const metadata::PlacedShard& replica : replicas)
+    if (const auto address = Address::parse(replica.address))
+      last = std::max(last, rpc.estimate(*address).delivered);
+  return last;
+}
+
 }  // namespace
 
 // One record on its way.
@@ -359,7 +368,20 @@ bool Appender::is_out_of_reach(const metadata::PlacedShard& primary) const {
 
 Task<> Appender::try_once(Attempt& attempt) {
   if (attempt.is_late(parts_.env.now())) co_return;
+  const Instant counted_until = parts_.env.now() + kRecordLimit;
+  auto sealed = closed_ ? closed_->replicas : std::vector<metadata::PlacedShard>();
   auto found = co_await place(attempt.deadline);
+  // Sealing copies the last records to the replicas that lack them, for as long as the link needs.
+  if (parts_.env.now() > counted_until) {
+    if (closed_) sealed = closed_->replicas;
+    if (sealed.empty() && found) sealed = (*found)->block.shards;
+    const Instant moved = std::max(last_delivery(parts_.rpc, sealed), counted_until);
+    attempt.deadline += moved - counted_until;
+    if (!found && moved > counted_until && found.error().is(Code::kUnavailable)) {
+      attempt.trouble = std::move(found).error();
+      co_return;
+    }
+  }
   if (!found) co_return attempt.fail_with(std::move(found).error());
   if (attempt.is_late(parts_.env.now())) co_return;
   const Place& here = *found;
@@ -420,12 +442,16 @@ Task<Result<rpc::Answer<proto::AppendRecordReply>>> Appender::send(Attempt& atte
   request.set_receipt_wanted(options_.anew);
   const Instant sent = parts_.env.now();
   const Duration left = attempt.deadline - sent;
+  // Other programs may fill a distant link, and stall a large record before its first progress.
+  const bool may_stall = attempt.record.size() > kPaceRecordBytesMax &&
+                         parts_.rpc.own_link().round_trip >= rpc::kWideAreaRoundTrip;
+  const Duration silence = may_stall ? waits::kOperation : kRecordLimit;
   auto reply = co_await parts_.rpc.call<proto::AppendRecordReply>(
-      *address, rpc::Method::kAppendRecord, std::move(request), std::min(kRecordLimit, left),
+      *address, rpc::Method::kAppendRecord, std::move(request), std::min(silence, left),
       attempt.record);
   // Only progress lets a call outlast its limit.
   const Instant moved = reply ? parts_.rpc.estimate(*address).delivered : sent;
-  attempt.deadline += std::max({sent, moved, parts_.env.now() - kRecordLimit}) - sent;
+  attempt.deadline += std::max({sent, moved, parts_.env.now() - silence}) - sent;
   co_return reply;
 }
 

@@ -11,6 +11,11 @@ namespace {
 // longer, the server is behind a proxy.
 constexpr Duration kProxyDetourMin = 10ms;
 
+// The bytes of these calls reach their replica from another server.
+bool fills_replica(Method method) {
+  return method == Method::kAppendCatchUp || method == Method::kAppendClose;
+}
+
 }  // namespace
 
 LinkEstimate Channel::estimate() const {
@@ -73,8 +78,10 @@ void Channel::ponged(const FrameHeader& pong, std::optional<Instant> pinged) {
     for (auto each = calls_.upper_bound(pong.call); each != calls_.end(); ++each)
       each->second->progress_ = now;
   } else if (static_cast<Pong>(pong.method) == Pong::kWorking) {
-    if (const auto call = calls_.find(pong.call); call != calls_.end())
+    if (const auto call = calls_.find(pong.call); call != calls_.end()) {
       call->second->progress_ = now;
+      if (fills_replica(call->second->method_)) link_.delivered = now;
+    }
   }
   if (pinged) own_link_.round_trip = round_trips_.recent();
 }

@@ -389,11 +389,14 @@ Task<Result<void>> AppendPrimary::store_there(Replica& replica, std::vector<Buff
   request.set_activation(activation_);
   request.set_ordinal(active_.ordinal);
   request.set_file_offset(active_.block.file_offset);
-  // A repetition sends all entries again, which would only make a full link fuller.
+  // A repetition sends all entries again, which would only make a full link fuller. Other
+  // programs may fill a distant link before this server has measured it.
   const rpc::OwnLink& own = parts_.rpc.own_link();
   const bool is_distant = parts_.rpc.estimate(*address).round_trip_min >= rpc::kWideAreaRoundTrip;
-  const Duration limit = (is_distant ? waits::kCommit : kStoreLimit) +
-                         rpc::stall_allowance(own.may_be_full(parts_.env.now()) ? own.rate : 0);
+  const Duration limit =
+      is_distant
+          ? waits::kCommit + waits::kStall
+          : kStoreLimit + rpc::stall_allowance(own.may_be_full(parts_.env.now()) ? own.rate : 0);
   CO_TRY_VOID(co_await parts_.rpc.call<proto::AppendStoreReply>(
       *address, rpc::Method::kAppendStore, std::move(request), limit, Buffer::join(entries)));
   co_return Result<void>();
