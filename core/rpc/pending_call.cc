@@ -15,6 +15,12 @@ std::string within_limit(Duration limit) {
   return limit < 1s ? "in time" : fmt::format("within {} ms", to_ms(limit));
 }
 
+// A frame that has begun is sent to its end, even if its call was given up.
+bool is_costly_to_repeat(Method method) {
+  return method == Method::kShardRead || method == Method::kAppendEntries ||
+         method == Method::kAppendRecord;
+}
+
 }  // namespace
 
 PendingCall::PendingCall(Channel& channel, Outgoing request, Ended ended)
@@ -56,7 +62,13 @@ Instant PendingCall::due() const {
   const Duration least =
       channel_.resolving_ ? waits::kGlance : waits::kRoundTrips * channel_.likely_round_trip();
   if (MUTANT("M6601")) return begun_ + limit_;
-  return moved() + std::max(limit_, least) + channel_.stall_allowance_since(begun_);
+  Duration stall = channel_.stall_allowance_since(begun_);
+  // A connection may stall before it has a rate of its own, or at a rate that was briefly high.
+  const OwnLink& own = channel_.own_link_;
+  if (is_costly_to_repeat(method_) && own.congested > begun_ &&
+      channel_.likely_round_trip() >= kWideAreaRoundTrip)
+    stall = std::max(stall, stall_allowance(own.rate));
+  return moved() + std::max(limit_, least) + stall;
 }
 
 Duration PendingCall::overtaken_by() const {

@@ -18,6 +18,10 @@ namespace {
 
 constexpr size_t kRecordBytes = TlsSocket::kRecordBytes;
 static_assert(kRecordBytes <= SSL3_RT_MAX_PLAIN_LENGTH);
+// A receiver sees only whole records. So the first records to another machine fit a packet each,
+// and the receiver can measure a narrow link before the first stall.
+constexpr size_t kFirstRecordBytes = 1200;
+constexpr size_t kFirstRecordsTotalBytes = 64 << 10;
 // The records of a burst share a system call. A burst holds a frame of 512 KiB with its header.
 constexpr size_t kBurstBytes = (512 << 10) + kRecordBytes;
 static_assert(kBurstBytes + kRecordBytes <= TlsMemory::kBlockBytes);
@@ -41,11 +45,11 @@ class RecordCutter {
   bool done() const { return piece_.size() == 0; }
 
   // Short pieces share a record, since a record costs more than their copy.
-  asio::const_buffer next() {
-    if (piece_.size() >= kRecordBytes || later_.empty()) return take(kRecordBytes);
+  asio::const_buffer next(size_t size_max) {
+    if (piece_.size() >= size_max || later_.empty()) return take(size_max);
     size_t size = 0;
-    while (size < kRecordBytes && !done())
-      size += asio::buffer_copy(asio::buffer(joined_) + size, take(kRecordBytes - size));
+    while (size < size_max && !done())
+      size += asio::buffer_copy(asio::buffer(joined_) + size, take(size_max - size));
     thread_work.copied_bytes += size;
     return {joined_.data(), size};
   }
@@ -131,6 +135,7 @@ struct TlsSocket::State : std::enable_shared_from_this<State> {
   bool output_lent = false;
   bool ends_burst = false;  // true of the record that OpenSSL writes now
   int reads_left = 0;
+  size_t first_bytes_left = carrier->is_local() ? 0 : kFirstRecordsTotalBytes;
 
   OperationRef shaker;
   OperationRef reader;
@@ -249,7 +254,10 @@ size_t TlsSocket::State::encrypt(std::span<const asio::const_buffer> pieces) {
   enter_openssl();
   size_t total = 0;
   for (RecordCutter records(pieces); !records.done() && !ends_burst;) {
-    const asio::const_buffer record = records.next();
+    const asio::const_buffer record =
+        records.next(first_bytes_left > 0 ? kFirstRecordBytes : kRecordBytes);
+    if (record.size() == kFirstRecordBytes)
+      first_bytes_left -= std::min(first_bytes_left, record.size());
     // The output is measured, since a peer may have asked for shorter records.
     ends_burst =
         records.done() || output.bytes().size() + record.size() + kRecordBytes / 2 > kBurstBytes;

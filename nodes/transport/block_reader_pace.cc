@@ -1,6 +1,7 @@
 // The part of BlockReader that judges the network: which replica is near, and which read is late.
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/mutation.h"
 #include "core/rpc/client.h"
@@ -17,6 +18,12 @@ namespace {
 constexpr Duration kEquallyNearMargin = 2ms;
 // Then progress no longer prolongs a read: a connection may break in every reply.
 constexpr size_t kForgivenFailuresPerShard = 3;
+
+// Before its first handshake, a server is taken to be as far away as the last that answered.
+bool is_wide_area(rpc::Client& rpc, const Address& server) {
+  const Duration measured = rpc.estimate(server).round_trip_min;
+  return (measured > Duration() ? measured : rpc.own_link().round_trip) >= rpc::kWideAreaRoundTrip;
+}
 
 }  // namespace
 
@@ -127,11 +134,20 @@ bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
 
 void BlockReader::mark_late(Progress& progress) {
   const Instant now = parts_.env.now();
+  // If more distant shards are outstanding than parity can replace, no hedge ends the read sooner
+  // than they do. Their common cause is the link, which a hedge would only fill further.
+  const auto waits_for_link = [&] {
+    const auto distant = std::ranges::count_if(progress.under_way, [this](const auto& each) {
+      return !each.second.late && each.second.range.length > limits::kSharedReadBytesMax &&
+             is_wide_area(parts_.reads.rpc(), each.second.read->server());
+    });
+    return std::cmp_greater(distant, layout_.shape().m) && !MUTANT("M6602");
+  };
   for (auto& [index, asked] : progress.under_way) {
     if (asked.late || now < asked.next_look) continue;
     asked.next_look = now + std::max<Duration>((now - asked.begun) / 16, 1ms);
     asked.next_look = std::min(asked.next_look, now + waits::kQuickHedge);
-    if (!is_late(index, asked)) continue;
+    if (waits_for_link() || !is_late(index, asked)) continue;
     asked.late = progress.troubled = true;
     progress.slot->release();
     parts_.health.was_slow(shard(index)->node, now);
