@@ -6,8 +6,9 @@ namespace dogfs::sim {
 namespace {
 
 constexpr uint64_t kKeptAfterLossPercent = 70;
-constexpr uint64_t kRenoGrowthPercent = 53;  // of a packet in each round trip
-constexpr uint64_t kDelayEndsSlowStartFrom = 16 * kPacketBytes;
+constexpr uint64_t kRenoGrowthPercent = 53;                      // of a packet in each round trip
+constexpr uint64_t kDelayEndsSlowStartFrom = 16 * kPacketBytes;  // eight acknowledgements
+constexpr uint64_t kGrowthBeforeLossPercent = 5;  // at least, of the window in each round trip
 
 // CUBIC's distance from its plateau: 0.4 packets times the cube of the seconds.
 int64_t cubic_bytes(Duration from_plateau) {
@@ -31,6 +32,7 @@ void CongestionWindow::note_flight(uint64_t bytes) {
 void CongestionWindow::acknowledge(uint64_t bytes, Instant sent, Instant now) {
   trip_min_ = std::min(trip_min_, now - sent);
   round_.trip_min = std::min(round_.trip_min, now - sent);
+  round_.acknowledged += bytes;
   if (sent >= round_.began) end_round(now);
   if (sent < reduced_) return;
   const uint64_t used = std::max(round_.flight_max, last_flight_max_);
@@ -42,11 +44,15 @@ void CongestionWindow::acknowledge(uint64_t bytes, Instant sent, Instant now) {
     plateau_at_.reset();
 }
 
-// HyStart: a queue that lasts for a whole round shows that the path is full.
+// HyStart: a queue that lasts for a whole round shows that the path is full. Linux needs enough
+// samples in that round, and judges a connection only once.
 void CongestionWindow::end_round(Instant now) {
   const Duration tolerated = std::clamp<Duration>(trip_min_ / 8, 4ms, 16ms);
-  if (bytes_ >= kDelayEndsSlowStartFrom && round_.trip_min > trip_min_ + tolerated)
-    threshold_ = std::min(threshold_, bytes_);
+  if (!delay_found_ && bytes_ < threshold_ && round_.acknowledged >= kDelayEndsSlowStartFrom &&
+      round_.trip_min > trip_min_ + tolerated) {
+    threshold_ = bytes_;
+    delay_found_ = true;
+  }
   last_flight_max_ = round_.flight_max;
   round_ = {.began = now};
 }
@@ -61,7 +67,9 @@ void CongestionWindow::avoid_congestion(uint64_t acknowledged, Instant now) {
   const int64_t cubic =
       static_cast<int64_t>(plateau_) + cubic_bytes(now + trip_min_ - *plateau_at_);
   const auto wanted = static_cast<uint64_t>(std::max(cubic, static_cast<int64_t>(reno_bytes_)));
-  bytes_ += (std::clamp(wanted, bytes_, bytes_ * 3 / 2) - bytes_) * acknowledged / bytes_;
+  const bool has_lost = reduced_ != Instant::min();
+  const uint64_t least = has_lost ? bytes_ : bytes_ * (100 + kGrowthBeforeLossPercent) / 100;
+  bytes_ += (std::clamp(wanted, least, bytes_ * 3 / 2) - bytes_) * acknowledged / bytes_;
 }
 
 void CongestionWindow::lose(Instant sent, Instant now) {
@@ -76,6 +84,7 @@ void CongestionWindow::lose(Instant sent, Instant now) {
 void CongestionWindow::time_out(Instant sent, Instant now) {
   if (bytes_ > kPacketBytes) lose(sent, now);
   bytes_ = kPacketBytes;
+  delay_found_ = false;
 }
 
 void CongestionWindow::restart(Duration idle, Duration timeout) {

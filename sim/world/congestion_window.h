@@ -33,6 +33,7 @@ class CongestionWindow {
     Instant began{};
     Duration trip_min = Duration::max();
     uint64_t flight_max = 0;
+    uint64_t acknowledged = 0;
   };
 
   void end_round(Instant now);
@@ -47,6 +48,7 @@ class CongestionWindow {
   Duration trip_min_ = Duration::max();
   Round round_;
   uint64_t last_flight_max_ = 0;
+  bool delay_found_ = false;  // HyStart has ended a slow start since the last timeout
 };
 
 }  // namespace dogfs::sim
