@@ -45,7 +45,8 @@ Result<ListedPage> read_listing(std::string_view xml) {
       return refuse(ErrorCode::kMalformedXml, "The server's listing has an object without a key");
     page.objects.push_back(std::move(object));
   }
-  if (text_at(root, "IsTruncated") != "true") return page;
+  const bool has_token = !text_at(root, "NextContinuationToken").empty();
+  if (!root.child("IsTruncated").text().as_bool(has_token)) return page;
   page.next = {{"continuation-token", text_at(root, "NextContinuationToken")}};
   if (versions)
     page.next = {{"key-marker", key_at(root, "NextKeyMarker")},
@@ -73,6 +74,12 @@ std::string read_error(std::string_view xml) {
   const pugi::xml_node error = document.child("Error");
   if (!error) return {};
   return fmt::format("{}: {}", text_at(error, "Code"), text_at(error, "Message"));
+}
+
+std::string read_error_field(std::string_view xml, const char* name) {
+  pugi::xml_document document;
+  if (!document.load_buffer(xml.data(), xml.size())) return {};
+  return text_at(document.child("Error"), name);
 }
 
 }  // namespace dogfs::s3

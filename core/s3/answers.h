@@ -35,5 +35,7 @@ std::optional<bool> read_has_versions(std::string_view xml);
 
 // "NoSuchBucket: The specified bucket does not exist"; empty: it is no error of S3.
 std::string read_error(std::string_view xml);
+// One element of an error document, such as "Code" or "Region"; empty if it is missing.
+std::string read_error_field(std::string_view xml, const char* name);
 
 }  // namespace dogfs::s3

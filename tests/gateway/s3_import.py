@@ -133,6 +133,7 @@ class MockStore(http.server.BaseHTTPRequestHandler):
 class ImportOfMockStore(S3Case):
     def setUp(self) -> None:
         super().setUp()
+        self.enterContext(mock.patch.dict(os.environ, AWS_MAX_ATTEMPTS="4", no_proxy="*"))
         self.requests: list[Any] = []
         self.faults: dict[str, list[Reply]] = {}
         self.drops_connections = False
@@ -192,9 +193,9 @@ class ImportOfMockStore(S3Case):
         self.assertIn(b">ok<", self.ask("GET", "/a").body)
 
     def test_wrong_bytes_are_not_stored(self) -> None:
-        self.faults = {"get": [(200, {}, "lost"), (200, {}, "kep"),
-                               (206, {"Content-Range": "bytes 1-4/5"}, "kept")]}
-        for reason in ["MD5", "other bytes", "other bytes"]:
+        shifted = 206, {"Content-Range": "bytes 1-4/5"}, "kept"
+        self.faults = {"get": [(200, {}, "lost"), *[(200, {}, "kep"), shifted] * 2]}
+        for reason in ["MD5", "other bytes"]:
             self.assertIn(reason, self.run_import(succeeds=False).stdout)
         self.assertEqual(self.keys(), [])
 

@@ -6,11 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
-#include "net/tls/tls_context.h"
 #include "nodes/gateway/import/s3_import.h"
 #include "tools/dogfs/cli/text/terminal_text.h"
 #include "tools/dogfs/session/client_command.h"
-#include "tools/gateway/remote_store.h"
+#include "tools/gateway/remote/remote_store.h"
 
 namespace dogfs::tool {
 namespace {
@@ -19,9 +18,8 @@ struct ImportS3Request {
   std::string cluster;
   std::string url;
   std::string to;
-  std::string region = "us-east-1";
+  RemoteFlags remote;
   uint32_t at_once = 8;
-  std::string authorities;
   bool latest = false;
 };
 
@@ -51,26 +49,20 @@ void tell(Output& output, const nodes::ImportCounts& counts) {
 }
 
 Task<Result<void>> import_s3(Context context, ImportS3Request request) {
-  CO_TRY(remote, remote_store(request.url));
+  RemoteStore remote(context.env);
+  CO_TRY(options, remote.options_for(request.url, request.remote));
   nodes::ImportRequest import;
-  import.from = {remote.endpoint, remote.bucket};
-  import.prefix = remote.prefix;
-  import.from.endpoint.region = request.region;
+  import.from = std::move(options);
   import.from.notice = [&output = context.output](const std::string& text) { output.note(text); };
   import.to = request.to.empty() ? import.from.bucket : request.to;
   if (import.to.starts_with('/')) import.to.erase(0, 1);
   import.at_once = request.at_once;
   import.latest_only = request.latest;
-  net::TlsClient tls(context.env, import.from.endpoint.address.host);
-  if (request.url.starts_with("https://")) {
-    CO_TRY_VOID(tls.load(request.authorities));
-    import.from.endpoint.secure = [&tls](Stream stream) { return tls.secure(std::move(stream)); };
-  }
   nodes::S3Import work(context.env, context.client, std::move(import));
   auto done = co_await work.run();
-  if (!done && !tls.failure().empty())
+  if (!done && !remote.tls_failure().empty())
     co_return fail(Code::kDenied, "TLS with {} failed: {}; for a private authority, give --ca-file",
-                   request.url, tls.failure());
+                   request.url, remote.tls_failure());
   CO_TRY(counts, std::move(done));
   tell(context.output, counts);
   if (counts.failed == 0) co_return Result<void>();
@@ -83,16 +75,16 @@ Task<Result<void>> import_s3(Context context, ImportS3Request request) {
 void add_import_command(CLI::App& app, Output& output) {
   CLI::App& group = *app.add_subcommand("import", "Import data from another store");
   group.require_subcommand(1);
-  const auto made = add_client_command<ImportS3Request>(
+  auto made = add_client_command<ImportS3Request>(
       group, output, "s3", "Copy the missing and changed objects of a bucket in another S3 store",
       import_s3);
   CLI::App& command = made.command.app();
-  command.add_option("URL", made.request->url, "http[s]://HOST[:PORT]/BUCKET[/PREFIX]")->required();
+  command
+      .add_option("URL", made.request->url,
+                  "http[s]://HOST[:PORT]/BUCKET[/PREFIX], or s3://BUCKET[/PREFIX]")
+      ->required();
   command.add_option("BUCKET", made.request->to, "Name of the bucket here, if it differs");
-  command.add_option("--region", made.request->region, "Region of the other store")
-      ->capture_default_str();
-  command.add_option("--ca-file", made.request->authorities,
-                     "Certificates to trust (PEM), instead of those of the system");
+  made.request->remote.add_options(made.command);
   command.add_flag("--latest", made.request->latest, "Only the latest version of each object");
   command.add_option("--at-once", made.request->at_once, "Objects at a time")
       ->check(CLI::Range(1, 64))

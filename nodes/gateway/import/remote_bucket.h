@@ -1,30 +1,20 @@
 #pragma once
-// RemoteBucket: reads a bucket of another S3 store over one connection. It retries failures a few
-// times, and waits for minutes while the store asks it to slow down. The store's words reach error
-// messages only quoted and escaped. Owned by one task of an import; one call at a time.
+// RemoteBucket: the reads that an import makes in a bucket of another S3 store. Each answer is
+// checked against its request. Owned by the import; any number of calls at a time.
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "core/s3/answers.h"
 #include "core/s3/requests.h"
-#include "nodes/gateway/import/s3_client.h"
+#include "nodes/gateway/import/bucket_client.h"
 
 namespace dogfs::nodes {
 
-struct RemoteOptions {
-  S3Endpoint endpoint;
-  std::string bucket;
-  std::function<void(const std::string&)> notice = {};  // hears of long waits
-};
-
-// Errors: kNotFound, kDenied, kUnsupported, kUnavailable, kUnknown; kCorrupt and kInvalid for an
-// answer that does not fit its request.
+// Errors: those of BucketClient, but kNotFound for a listing of a missing bucket.
 class RemoteBucket {
  public:
-  // Both outlive it.
   RemoteBucket(Env& env, const RemoteOptions& options);
 
   // Whether versioning is enabled or suspended.
@@ -36,18 +26,10 @@ class RemoteBucket {
   Task<Result<std::vector<s3::Tag>>> tags(s3::ListedObject object);
 
   // Set after an error that further requests would meet too, such as expired keys.
-  const std::optional<Error>& fatal_error() const { return fatal_error_; }
+  const std::optional<Error>& fatal_error() const { return client_.fatal_error(); }
 
  private:
-  // `object`: the answer is to have its bytes, and not an XML document.
-  Task<Result<S3Answer>> ask(S3Request request, const s3::ListedObject* object = nullptr);
-  Duration throttle_pause(const S3Answer& answer, int round) const;
-  S3Request request_for(const s3::ListedObject& object) const;
-
-  Env& env_;
-  const RemoteOptions& options_;
-  S3Client client_;
-  std::optional<Error> fatal_error_;
+  BucketClient client_;
 };
 
 }  // namespace dogfs::nodes

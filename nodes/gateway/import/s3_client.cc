@@ -11,6 +11,7 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include "core/http/date.h"
+#include "core/rpc/waits.h"
 #include "core/s3/checksums/digest.h"
 #include "core/s3/signature.h"
 #include "nodes/gateway/http/patient_stream.h"
@@ -20,6 +21,7 @@ namespace {
 
 constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
 constexpr uint32_t kAnswerHeadBytesMax = 64 * limits::kKiB;
+constexpr int kInterimAnswersMax = 100;
 // A server may refuse a larger body, and close the connection, while the body is being sent.
 constexpr size_t kBodySentAtOnceBytes = 256 * limits::kKiB;
 
@@ -41,6 +43,61 @@ std::string host_header_of(const S3Endpoint& endpoint) {
 bool is_idempotent(std::string_view method) {
   return method == "GET" || method == "HEAD" || method == "PUT" || method == "DELETE" ||
          method == "OPTIONS";
+}
+
+std::string proxy_login_line(const HttpProxy& proxy) {
+  if (proxy.authorization.empty()) return {};
+  return fmt::format("proxy-authorization: {}\r\n", proxy.authorization);
+}
+
+// A proxy needs the whole URL (RFC 9112, 3.2.2). It may change its headers, so they are not signed.
+void address_to_proxy(std::string& head, const S3Endpoint& endpoint) {
+  head.insert(head.find(' ') + 1, "http://" + host_header_of(endpoint));
+  head.insert(head.size() - 2,
+              "cache-control: no-cache, no-transform\r\n" + proxy_login_line(*endpoint.proxy));
+}
+
+std::string peer_name_of(const S3Endpoint& endpoint) {
+  if (!endpoint.proxy) return endpoint.address.to_string();
+  return fmt::format("the proxy {} (for {})", endpoint.proxy->address.to_string(),
+                     endpoint.address.to_string());
+}
+
+using AnswerParser = boost::beast::http::response_parser<boost::beast::http::string_body>;
+
+// Skips interim answers, such as "100 Continue". Without `body_max`, no body follows the headers.
+Task<bool> read_final_answer(PatientStream& stream, boost::beast::flat_buffer& buffer,
+                             std::optional<AnswerParser>& parser,
+                             std::optional<uint64_t> body_max) {
+  for (int answers = 0; answers <= kInterimAnswersMax; ++answers) {
+    parser.emplace();
+    parser->body_limit(body_max.value_or(UINT64_MAX));
+    parser->header_limit(kAnswerHeadBytesMax);
+    parser->skip(!body_max);
+    const auto [error, read] =
+        co_await boost::beast::http::async_read(stream, buffer, *parser, kTuple);
+    if (error || parser->get().result_int() >= 200) co_return !error;
+  }
+  co_return false;
+}
+
+// RFC 9110, 9.3.6. In TLS the client speaks first, so no byte follows the proxy's answer.
+Task<Result<void>> open_tunnel(Env& env, Stream& to_proxy, S3Endpoint endpoint, Duration limit) {
+  const std::string head =
+      fmt::format("CONNECT {0} HTTP/1.1\r\nhost: {0}\r\n{1}\r\n", endpoint.address.to_string(),
+                  proxy_login_line(*endpoint.proxy));
+  PatientStream stream(env, to_proxy, limit);
+  boost::beast::flat_buffer buffer;
+  std::optional<AnswerParser> parser;
+  const auto [not_sent, sent] = co_await asio::async_write(stream, asio::buffer(head), kTuple);
+  if (not_sent || !co_await read_final_answer(stream, buffer, parser, std::nullopt))
+    co_return fail(Code::kUnavailable, "{} did not answer CONNECT", peer_name_of(endpoint));
+  const unsigned status = parser->get().result_int();
+  if (status < 300) co_return Result<void>();
+  co_return fail(
+      status == 403 || status == 407 ? Code::kDenied : Code::kUnavailable,
+      "{} answered CONNECT with {}; {}", peer_name_of(endpoint), status,
+      status == 407 ? kProxyLoginAdvice : "check the proxy, or list the store in no_proxy");
 }
 
 }  // namespace
@@ -98,10 +155,14 @@ std::string signed_head(const S3Endpoint& endpoint, S3Request request, std::stri
 
 Task<Result<void>> S3Client::connect() {
   if (connection_) co_return Result<void>();
-  auto stream = co_await connect_patiently(env_, endpoint_.address, limit_);
+  const Address& peer = endpoint_.proxy ? endpoint_.proxy->address : endpoint_.address;
+  const Duration limit = std::min(limit_, waits::kHttpSilence);
+  auto stream = co_await connect_patiently(env_, peer, limit);
   if (!stream)
-    co_return fail(Code::kUnavailable, "{} does not answer: {}", endpoint_.address.to_string(),
+    co_return fail(Code::kUnavailable, "{} does not answer: {}", peer_name_of(endpoint_),
                    stream.error().message);
+  if (endpoint_.proxy && endpoint_.secure)
+    CO_TRY_VOID(co_await open_tunnel(env_, *stream, endpoint_, limit));
   connection_ = std::make_unique<Connection>(endpoint_.secure ? endpoint_.secure(std::move(*stream))
                                                               : std::move(*stream));
   connection_->buffer.reserve(64 * limits::kKiB);  // else Beast reads 512 bytes at a time
@@ -123,21 +184,18 @@ Task<Result<S3Answer>> S3Client::ask(S3Request request) {
 }
 
 Task<Result<S3Answer>> S3Client::exchange(S3Request request) {
-  namespace beast_http = boost::beast::http;
   Connection& connection = *connection_;
   connection.reusable = false;
-  const std::string head = signed_head(
+  std::string head = signed_head(
       endpoint_, request, s3::to_hex(s3::Digest::of(s3::Algorithm::kSha256, request.body.text())),
-      env_.wall_now().seconds());
-  beast_http::response_parser<beast_http::string_body> parser;
-  parser.body_limit(answer_max_);
-  parser.header_limit(kAnswerHeadBytesMax);
-  parser.skip(request.method == "HEAD");
+      env_.wall_now().seconds() + endpoint_.clock_offset_seconds);
+  if (endpoint_.proxy && !endpoint_.secure) address_to_proxy(head, endpoint_);
+  std::optional<AnswerParser> parser;
   PatientStream stream(env_, connection.stream, limit_);
   const auto broken = [&](std::string_view reason) {
-    connection.stale = !stream.expired() && !parser.got_some();
+    connection.stale = !stream.expired() && !(parser && parser->got_some());
     return fail(
-        Code::kUnknown, "{} {}; the request may have taken effect", endpoint_.address.to_string(),
+        Code::kUnknown, "{} {}; the request may have taken effect", peer_name_of(endpoint_),
         stream.expired() ? fmt::format("was silent for {} s", limit_ / 1s) : std::string(reason));
   };
   const std::array buffers = {asio::const_buffer(head.data(), head.size()),
@@ -145,15 +203,16 @@ Task<Result<S3Answer>> S3Client::exchange(S3Request request) {
   const auto [not_sent, sent] = co_await asio::async_write(stream, buffers, kTuple);
   if (not_sent && (request.body.size() <= kBodySentAtOnceBytes || stream.expired()))
     co_return broken("closed the connection");
-  const auto [error, read] =
-      co_await beast_http::async_read(stream, connection.buffer, parser, kTuple);
-  if (not_sent && (error || parser.get().result_int() < 300))
+  const auto body_max = request.method == "HEAD" ? std::nullopt : std::optional(answer_max_);
+  const bool answered = co_await read_final_answer(stream, connection.buffer, parser, body_max);
+  if (not_sent && (!answered || parser->get().result_int() < 300))
     co_return broken("closed the connection");
-  if (error) co_return broken("did not send a valid HTTP answer");
-  connection.reusable = !not_sent && parser.keep_alive();
-  S3Answer answer{.status = static_cast<int>(parser.get().result_int()), .headers = {}, .body = {}};
-  for (const auto& field : parser.get()) answer.headers.add(field.name_string(), field.value());
-  answer.body = std::move(parser.get().body());
+  if (!answered) co_return broken("did not send a valid HTTP answer");
+  connection.reusable = !not_sent && parser->keep_alive();
+  S3Answer answer{
+      .status = static_cast<int>(parser->get().result_int()), .headers = {}, .body = {}};
+  for (const auto& field : parser->get()) answer.headers.add(field.name_string(), field.value());
+  answer.body = std::move(parser->get().body());
   co_return answer;
 }
 

@@ -2,8 +2,11 @@
 // S3Client: sends signed requests to any S3 server, one after another on a persistent connection.
 // Owned by its caller; one request at a time.
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/base/buffer.h"
 #include "core/env/env.h"
@@ -14,12 +17,22 @@
 
 namespace dogfs::nodes {
 
+// A forward proxy. It relays plain requests, and opens a tunnel (CONNECT) for TLS.
+struct HttpProxy {
+  Address address;
+  std::string authorization = {};  // the value of Proxy-Authorization, or empty
+};
+inline constexpr std::string_view kProxyLoginAdvice =
+    "the proxy wants a valid login: write http://USER:PASSWORD@HOST:PORT in its variable";
+
 struct S3Endpoint {
   Address address;
   AccessKey key;
   std::string region = "us-east-1";
   std::function<Stream(Stream)> secure = {};  // puts TLS on a connection; empty: plain HTTP
   std::string session_token = {};             // of a temporary key
+  std::optional<HttpProxy> proxy = {};
+  int64_t clock_offset_seconds = 0;  // added to this machine's time in signatures
 };
 
 struct S3Request {
@@ -51,7 +64,7 @@ class S3Client {
   ~S3Client();
 
   // Gives the answer, whatever its status. kUnavailable: nothing was sent; kUnknown: no answer
-  // came, and the request may have taken effect.
+  // came, and the request may have taken effect; kDenied: the proxy refuses a tunnel.
   Task<Result<S3Answer>> ask(S3Request request);
 
  private:

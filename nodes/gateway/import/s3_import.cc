@@ -92,7 +92,7 @@ Task<Result<ImportCounts>> S3Import::run() {
   std::map<std::string, Versions> listed;
   http::Query from;
   do {
-    CO_TRY(page, co_await remote.list(request_.prefix, versions_, from));
+    CO_TRY(page, co_await remote.list(request_.from.prefix, versions_, from));
     if (from.empty()) CO_TRY_VOID(co_await prepare_bucket());
     from = std::move(page.next);
     for (s3::ListedObject& object : page.objects) {
@@ -104,10 +104,10 @@ Task<Result<ImportCounts>> S3Import::run() {
       keys.push_back(std::move(listed.extract(listed.begin()).mapped()));
     size_t next = 0;
     co_await nursery(env_, [&](Nursery& children) {
-      for (uint32_t i = 0; i < request_.at_once; ++i) children.spawn(copy_keys(keys, next));
+      for (uint32_t i = 0; i < request_.at_once; ++i) children.spawn(copy_keys(remote, keys, next));
       return children.join();
     });
-    if (fatal_error_) co_return fail(*fatal_error_);
+    if (remote.fatal_error()) co_return fail(*remote.fatal_error());
   } while (!from.empty());
   co_return counts_;
 }
@@ -116,7 +116,7 @@ Task<Result<bool>> S3Import::wants_versions(RemoteBucket& remote) const {
   if (request_.latest_only) co_return false;
   const auto versions = co_await remote.has_versions();
   if (versions || remote.fatal_error()) co_return versions;
-  CO_TRY_VOID(co_await remote.list(request_.prefix, false, {}));  // its error says more
+  CO_TRY_VOID(co_await remote.list(request_.from.prefix, false, {}));  // its error says more
   co_return fail(versions.error().code,
                  "cannot tell whether {} has versions ({}); give --latest to do without them",
                  request_.from.bucket, versions.error().message);
@@ -146,13 +146,11 @@ Task<Result<void>> S3Import::prepare_bucket() {
   }));
 }
 
-Task<> S3Import::copy_keys(std::vector<Versions>& keys, size_t& next) {
-  RemoteBucket remote(env_, request_.from);
-  while (next < keys.size() && !fatal_error_) {
+Task<> S3Import::copy_keys(RemoteBucket& remote, std::vector<Versions>& keys, size_t& next) {
+  while (next < keys.size() && !remote.fatal_error()) {
     const Versions& versions = keys[next++];
     const auto copied = co_await copy_key(remote, newest_first(versions));
     if (copied) continue;
-    if (!fatal_error_) fatal_error_ = remote.fatal_error();
     ++counts_.failed;
     if (counts_.failures.size() < kFailuresKept)
       counts_.failures.push_back(

@@ -14,8 +14,7 @@
 namespace dogfs::nodes {
 
 struct ImportRequest {
-  RemoteOptions from;
-  std::string prefix;  // of the keys to copy; they keep it
+  RemoteOptions from;  // the copied keys keep their prefix
   std::string to;      // the bucket here; created if it is missing
   uint32_t at_once = 8;
   bool latest_only = false;
@@ -33,7 +32,7 @@ struct ImportCounts {
 
 class S3Import {
  public:
-  // Both outlive it.
+  // `env` and `client` outlive the import.
   S3Import(Env& env, Client& client, ImportRequest request)
       : env_(env), objects_(env, client), request_(std::move(request)) {}
 
@@ -46,7 +45,7 @@ class S3Import {
 
   Task<Result<bool>> wants_versions(RemoteBucket& remote) const;
   Task<Result<void>> prepare_bucket();
-  Task<> copy_keys(std::vector<Versions>& keys, size_t& next);
+  Task<> copy_keys(RemoteBucket& remote, std::vector<Versions>& keys, size_t& next);
   Task<Result<void>> copy_key(RemoteBucket& remote, Versions versions);
   Task<Result<size_t>> count_missing(Versions versions);
   Task<Result<bool>> is_here(s3::ListedObject object);
@@ -62,7 +61,6 @@ class S3Import {
   ImportCounts counts_;
   bool versions_ = false;  // the other bucket has versions, and they are wanted
   metadata::Versioning versioning_here_ = metadata::Versioning::kNever;
-  std::optional<Error> fatal_error_;
 };
 
 }  // namespace dogfs::nodes
