@@ -16,10 +16,10 @@ class Survey {
   explicit Survey(Repository& repository);
 
   enum class Health : uint8_t { kIntact, kDamaged };
-  // The observer hears of each entry that cannot be restored. Errors: those of the Store.
+  // The observer gets each entry that cannot be restored. Errors: those of the Store.
   Task<Result<Health>> walk(Manifest manifest, Observer observer);
 
-  // Both by the numbers of the index. The caller clears `readable` before the first walk.
+  // Both are indexed by blob number. The caller marks unreadable blobs before the first walk.
   std::vector<bool> readable;
   std::vector<bool> needed;
 
@@ -28,7 +28,7 @@ class Survey {
   Task<Result<Health>> walk_entry(Record record, std::string path, Observer observer);
 
   Repository& repository_;
-  std::vector<bool> walked_;  // and found intact
+  std::vector<bool> walked_;  // blobs of records whose whole subtree is intact
   uint64_t backup_ = 0;
 };
 

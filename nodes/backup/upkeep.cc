@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <numeric>
 #include <set>
 
 #include <fmt/format.h>
@@ -18,24 +17,46 @@ constexpr size_t kPacksVerifiedAtOnce = 4;
 // A run that has announced its manifest this long before a later backup will not store it.
 constexpr int64_t kPendingSecondsMax = int64_t{7} * 86'400;
 
+// Whether a download that failed its check may have been damaged in transit: the store's checksum
+// differs, or a request of another form gets the first failed blob intact.
+Task<Result<bool>> may_be_intact(Repository& repository, Pack pack, Buffer bytes, Survey& survey) {
+  // The table was unreadable a moment ago, so the index lacks this pack's blobs.
+  if (pack.first == pack.end && repository.table_in(pack, bytes.text())) co_return true;
+  for (size_t number = pack.first; number < pack.end; ++number) {
+    if (survey.readable[number]) continue;
+    const PackedBlob blob = repository.index()[number];
+    CO_TRY(sealed,
+           co_await repository.store().get(pack.name, {blob.offset, blob.length, pack.bytes}));
+    if (repository.sealer().open(blob.id, sealed.text())) co_return true;
+    break;
+  }
+  co_return co_await repository.store().has_other_checksum(pack.name, bytes);
+}
+
 Task<Result<void>> verify_pack(Repository& repository, Pack& pack, Survey& survey,
                                Observer observer) {
-  std::vector<size_t> unread(pack.end - pack.first);
-  std::iota(unread.begin(), unread.end(), pack.first);
-  bool has_table = false;
-  for (int reads = 0; reads < kReadsBeforeDamage && (!has_table || !unread.empty()); ++reads) {
-    const auto read = co_await repository.store().get(pack.name, {});
-    if (!read && !is_damage(read.error())) co_return fail(read.error());
-    const std::string_view bytes = read ? read->text() : "";
-    has_table = has_table || repository.table_in(pack, bytes);
-    std::erase_if(unread, [&](size_t number) {
+  bool intact = false;
+  const auto check = [&](std::string_view bytes) {
+    intact = repository.table_in(pack, bytes).has_value();
+    for (size_t number = pack.first; number < pack.end; ++number) {
       const PackedBlob& blob = repository.index()[number];
-      return blob.offset < bytes.size() &&
-             repository.sealer().open(blob.id, bytes.substr(blob.offset, blob.length));
-    });
+      survey.readable[number] =
+          blob.offset < bytes.size() &&
+          repository.sealer().open(blob.id, bytes.substr(blob.offset, blob.length));
+      intact = intact && survey.readable[number];
+    }
+    // Mutant M6705: one bad download counts as damage.
+    return intact || MUTANT("M6705");
+  };
+  const auto read = co_await repository.get_checked({pack.name, pack.bytes}, check);
+  if (!read && !read.error().is(Code::kNotFound)) co_return fail(read.error());
+  if (!read) check("");
+  pack.missing = !read;
+  pack.damaged = pack.damaged || !intact;
+  if (read && pack.damaged && !MUTANT("M6705")) {
+    CO_TRY(is_unproven, co_await may_be_intact(repository, pack, *read, survey));
+    pack.spared = pack.spared || is_unproven;
   }
-  for (const size_t number : unread) survey.readable[number] = false;
-  pack.damaged = pack.damaged || !has_table || !unread.empty();
   observer.advances(pack.bytes);
   co_return Result<void>();
 }
@@ -43,26 +64,34 @@ Task<Result<void>> verify_pack(Repository& repository, Pack& pack, Survey& surve
 // `children`: null unless the lock is held for a repair.
 Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, Sweep& sweep,
                                 Nursery* children, Verified& out) {
-  const auto report = [&](std::string_view object) {
+  const auto report = [&](std::string_view object, std::string_view state = "damaged") {
     ++out.damaged_objects;
-    options.observer.fails({Code::kCorrupt, fmt::format("the object {} is damaged", object)});
+    options.observer.fails({Code::kCorrupt, fmt::format("the object {} is {}", object, state)});
   };
   if (repository.id().empty()) report("format");
   CO_TRY(manifests, co_await repository.manifests());
   CO_TRY_VOID(co_await repository.load_index(Repository::Doomed::kRead));
   Survey survey(repository);
   auto& packs = repository.index().packs();
-  if (!options.quick) {
-    uint64_t bytes = 0;
-    for (const Pack& pack : packs) bytes += pack.bytes;
-    options.observer.expects(bytes);
-    const auto read = [&](size_t i) {
-      return verify_pack(repository, packs[i], survey, options.observer);
-    };
-    CO_TRY_VOID(co_await try_each(repository.env(), kPacksVerifiedAtOnce, packs.size(), read));
+  std::vector<Pack*> to_read;
+  for (Pack& pack : packs)
+    if (!options.quick || pack.damaged) to_read.push_back(&pack);
+  if (!options.quick) options.observer.expects(repository.index().stored_bytes());
+  const auto read = [&](size_t i) {
+    return verify_pack(repository, *to_read[i], survey, options.observer);
+  };
+  CO_TRY_VOID(co_await try_each(repository.env(), kPacksVerifiedAtOnce, to_read.size(), read));
+  for (Pack& pack : packs) {
+    // A pack and a manifest that both do not open may be intact under another key.
+    if (pack.first == pack.end && !manifests.damaged.empty()) pack.spared = true;
+    if (pack.missing)
+      report(pack.name, "listed, but missing; if that lasts, delete its name in the store");
+    else if (pack.spared)
+      report(pack.name,
+             "damaged as downloaded, but may be intact in the store, so a repair keeps it");
+    else if (pack.damaged)
+      report(pack.name);
   }
-  for (const Pack& pack : packs)
-    if (pack.damaged) report(pack.name);
   out.backups = manifests.intact.size() + manifests.damaged.size();
   for (const Manifest& manifest : manifests.damaged) {
     report(manifest.object);
@@ -78,27 +107,45 @@ Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, S
   co_return co_await sweep.run(*children);
 }
 
-// An incomplete backup counts for no rule, and stays until a complete backup follows it.
-std::set<uint64_t> expired_backups(const Manifests& manifests, const PruneOptions& options) {
-  std::map<std::pair<ClusterId, std::string>, std::vector<const Manifest*>> series;
-  for (const Manifest& manifest : manifests.intact)
-    if (manifest.is_complete() && manifest.number != options.remove)
-      series[{manifest.cluster, manifest.path}].push_back(&manifest);
-  std::set<uint64_t> expired;
-  if (options.remove) expired.insert(*options.remove);
+// Returns the names of manifests, since two backups can have one number. An incomplete backup
+// counts for no rule, and stays until a complete backup follows it.
+std::set<std::string> expired_backups(const Manifests& manifests, const PruneOptions& options) {
+  std::set<std::string> expired;
   if (options.keep.empty()) return expired;
+  std::map<Series, std::vector<const Manifest*>> series;
+  for (const Manifest& manifest : manifests.intact) {
+    const Series source(manifest.cluster, manifest.path);
+    if (options.path && manifest.path != *options.path) continue;
+    if (options.series && source != *options.series) continue;
+    if (manifest.is_complete() && manifest.number != options.remove)
+      series[source].push_back(&manifest);
+  }
   for (const auto& [source, backups] : series) {
     std::vector<WallTime> taken;
     for (const Manifest* manifest : backups) taken.push_back(manifest->taken);
     for (const size_t i : metadata::unkept(options.keep, taken, taken.back()))
-      expired.insert(backups[i]->number);
+      expired.insert(backups[i]->object);
   }
   for (const Manifest& manifest : manifests.intact) {
     const auto& complete = series[{manifest.cluster, manifest.path}];
     if (!manifest.is_complete() && !complete.empty() && complete.back()->number > manifest.number)
-      expired.insert(manifest.number);
+      expired.insert(manifest.object);
   }
   return expired;
+}
+
+Result<std::string> manifest_numbered(const Manifests& manifests, uint64_t number) {
+  std::vector<std::string> found;
+  for (const auto* group : {&manifests.intact, &manifests.damaged})
+    for (const Manifest& manifest : *group)
+      if (manifest.number == number) found.push_back(manifest.object);
+  if (found.empty())
+    return fail(Code::kNotFound, "the store has no backup {}; see: dogfs backup list", number);
+  if (found.size() == 1) return found.front();
+  return fail(
+      Code::kPrecondition,
+      "both {} and {} have the number {}; delete the unwanted object in the store, and prune",
+      found[0], found[1], number);
 }
 
 class Prune {
@@ -108,6 +155,7 @@ class Prune {
 
   Task<Result<Pruned>> run() {
     CO_TRY_VOID(co_await repository_.open());
+    repository_.allow_use_of_reserve();
     const auto work = [this](Nursery& children) { return plan_and_delete(children); };
     CO_TRY_VOID(co_await (options_.dry_run ? plan() : lock_.hold("a prune", work)));
     co_return out_;
@@ -122,20 +170,27 @@ class Prune {
                     number)};
   }
 
-  // Returns whether the backup goes.
-  bool goes(const Manifest& manifest, const std::set<uint64_t>& expired) {
-    if (!expired.contains(manifest.number)) return false;
+  // Returns whether the backup will be removed.
+  bool plan_removal(const Manifest& manifest, const std::set<std::string>& expired) {
+    if (!expired.contains(manifest.object)) {
+      kept_objects_.insert(manifest.object);
+      return false;
+    }
     out_.removed.push_back(manifest.number);
     removed_objects_.push_back(manifest.object);
     return true;
   }
 
   Task<Result<void>> keep_pending(Manifests pending, Manifests stored, Survey& survey) {
+    if (pending.some_missing)
+      co_return fail(
+          Code::kUnavailable,
+          "an object of pending/ is listed, but missing, so nothing was deleted; try again later");
     const Observer nobody;
     for (const Manifest& manifest : pending.damaged) removed_objects_.push_back(manifest.object);
     for (const Manifest& manifest : pending.intact) {
       const auto settles = [&](const Manifest& other) {
-        return other.number == manifest.number ||
+        return other.object.ends_with(manifest.object.substr(manifest.object.find('/'))) ||
                (other.number > manifest.number && other.cluster == manifest.cluster &&
                 other.taken.seconds() - manifest.taken.seconds() > kPendingSecondsMax);
       };
@@ -147,29 +202,51 @@ class Prune {
     co_return Result<void>();
   }
 
-  // A pending manifest goes after its backup has come, so the pending manifests are read first.
+  // A pending manifest is deleted after its backup is stored, so pending manifests are read first.
   Task<Result<void>> plan() {
     CO_TRY(pending, co_await repository_.manifests("pending"));
     CO_TRY(stored, co_await repository_.manifests());
     CO_TRY_VOID(co_await repository_.load_index(Repository::Doomed::kRead));
     Survey survey(repository_);
     CO_TRY_VOID(co_await keep_pending(pending, stored, survey));
-    const std::set<uint64_t> expired = expired_backups(stored, options_);
+    std::set<std::string> expired = expired_backups(stored, options_);
+    if (options_.path && std::ranges::count(stored.intact, *options_.path, &Manifest::path) == 0)
+      co_return fail(Code::kNotFound, "the store has no backup of {:?}; see: dogfs backup list",
+                     *options_.path);
+    if (options_.remove) {
+      CO_TRY(object, manifest_numbered(stored, *options_.remove));
+      expired.insert(std::move(object));
+    }
     for (const Manifest& manifest : stored.damaged)
-      if (!goes(manifest, expired)) damaged_ = manifest.number;
+      if (!plan_removal(manifest, expired)) damaged_ = manifest.number;
     for (const Manifest& manifest : stored.intact) {
-      if (goes(manifest, expired)) continue;
+      if (plan_removal(manifest, expired)) continue;
       ++out_.kept;
       CO_TRY(health, co_await survey.walk(manifest, options_.observer));
       if (health != Survey::Health::kIntact) damaged_ = manifest.number;
     }
-    if (options_.remove && std::ranges::count(out_.removed, *options_.remove) == 0)
-      co_return fail(Code::kNotFound, "the store has no backup {}; see: dogfs backup list",
-                     *options_.remove);
     // An older backup may be the last that is intact. Damaged backups can be removed one by one.
     if (damaged_ && (!options_.remove || !options_.keep.empty()))
       co_return fail(unreadable(*damaged_));
-    if (!damaged_) out_.freed_bytes = sweep_.plan(survey.needed);
+    // Packs without any manifest suggest that the store hides its manifests.
+    const bool has_backups = !stored.intact.empty() || !stored.damaged.empty();
+    if (!has_backups && !repository_.index().packs().empty())
+      repository_.options().notice("the store shows no backup, so all its data are kept");
+    sweeps_ = has_backups && !damaged_;
+    if (sweeps_) out_.freed_bytes = sweep_.plan(survey.needed);
+    co_return Result<void>();
+  }
+
+  // Data are deleted only if the store now shows no backup but those whose blobs are kept.
+  Task<Result<void>> confirm_removals() {
+    CO_TRY(left, co_await repository_.manifests());
+    left.intact.insert(left.intact.end(), left.damaged.begin(), left.damaged.end());
+    for (const Manifest& manifest : left.intact)
+      if (!kept_objects_.contains(manifest.object))
+        co_return fail(
+            Code::kUnavailable,
+            "the store unexpectedly shows backup {}, so no data were deleted; repeat the command",
+            manifest.number);
     co_return Result<void>();
   }
 
@@ -178,7 +255,10 @@ class Prune {
     CO_TRY_VOID(co_await lock_.confirm());
     for (const std::string& object : removed_objects_)
       CO_TRY_VOID(co_await repository_.store().remove(object));
-    if (!damaged_) CO_TRY_VOID(co_await sweep_.run(children));
+    CO_TRY_VOID(co_await confirm_removals());
+    if (sweeps_) CO_TRY_VOID(co_await sweep_.run(children));
+    // An outdated catalog only costs reads.
+    if (!out_.removed.empty() && co_await lock_.confirm()) (void)co_await repository_.put_catalog();
     co_return co_await lock_.remove_released();
   }
 
@@ -187,7 +267,9 @@ class Prune {
   StoreLock lock_;
   Sweep sweep_;
   std::vector<std::string> removed_objects_;
-  std::optional<uint64_t> damaged_;  // a backup that stays
+  std::set<std::string> kept_objects_;
+  bool sweeps_ = false;
+  std::optional<uint64_t> damaged_;  // the number of a damaged backup that is kept
   Pruned out_;
 };
 
@@ -195,6 +277,7 @@ class Prune {
 
 Task<Result<Verified>> verify(Repository& repository, VerifyOptions options) {
   CO_TRY_VOID(co_await repository.open());
+  repository.allow_use_of_reserve();
   StoreLock lock(repository);
   Sweep sweep(repository, lock);
   Verified out;

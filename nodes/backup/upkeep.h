@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "core/namespace/api/schedules/keep_rules.h"
@@ -13,7 +15,7 @@
 namespace dogfs::backup {
 
 struct VerifyOptions {
-  bool quick = false;  // reads the trees, and only looks whether the data are there
+  bool quick = false;  // reads the trees, and only checks that the packs are listed
   // Drops damaged blobs, so that the next backup stores them again. That heals older backups, too.
   bool repair = false;
   Observer observer = {};
@@ -24,14 +26,20 @@ struct Verified {
   uint64_t damaged_objects = 0;
   bool is_intact() const { return damaged_backups.empty() && damaged_objects == 0; }
 };
-// Damage is no error. The observer hears of each damaged object, and of the files that it affects.
+// Damage is no error. The observer gets each damaged object, and the files that it affects.
 Task<Result<Verified>> verify(Repository& repository, VerifyOptions options);
+
+// The cluster and the path that a series of backups shares.
+using Series = std::pair<ClusterId, std::string>;
 
 struct PruneOptions {
   metadata::KeepRules keep = {};        // for the complete backups of each cluster and path
-  std::optional<uint64_t> remove = {};  // a backup that goes in any case
+  std::optional<uint64_t> remove = {};  // the number of a backup to remove in any case
   bool dry_run = false;
   Observer observer = {};
+  // Limits `keep` to the backups of this cluster and path.
+  std::optional<Series> series = {};
+  std::optional<std::string> path = {};  // limits `keep` to this path, in any cluster
 };
 struct Pruned {
   std::vector<uint64_t> removed = {};  // numbers of backups

@@ -45,7 +45,8 @@ class Surroundings(mounted.MachineCase):
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.up(*mounted.SMALL)
         cls.cluster.environment |= {"DOGFS_BACKUP_KEY_FILE": "key", "AWS_ACCESS_KEY_ID": "id",
-                                    "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": ""}
+                                    "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "",
+                                    "no_proxy": "*"}
         cls.dogfs, cls.place = cls.cluster.dogfs, cls.cluster.place
         cls.dogfs("backup", "key", "key")
         cls.dogfs("mkdir", "-p", "/top/folder")

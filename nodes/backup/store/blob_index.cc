@@ -21,6 +21,12 @@ std::optional<size_t> BlobIndex::find(const BlobId& id) const {
   return entered == 0 ? std::nullopt : std::optional<size_t>(entered - 1);
 }
 
+uint64_t BlobIndex::stored_bytes() const {
+  uint64_t bytes = 0;
+  for (const Pack& pack : packs_) bytes += pack.deleted ? 0 : pack.bytes;
+  return bytes;
+}
+
 void BlobIndex::enter(size_t number) {
   uint32_t& slot = slots_[slot_for(blobs_[number].id)];
   if (slot == 0) slot = static_cast<uint32_t>(number + 1);

@@ -24,13 +24,15 @@ struct PackedBlob {
 struct Pack {
   std::string name;
   uint64_t bytes = 0;
-  size_t first =
-      0;  // its blobs have the numbers from here to `end`, if it was there before the run
+  // The pack's blobs have the numbers [first, end). The range is empty for a pack of this run.
+  size_t first = 0;
   size_t end = 0;
   bool cached = false;  // an object of index/ repeats its table
   bool doomed = false;  // a prune that was interrupted may still delete it
   bool deleted = false;
   bool damaged = false;  // some of its blobs cannot be found or read
+  bool missing = false;  // it is listed, but the store says that it has no such object
+  bool spared = false;   // its damage is not proven, so it must not be deleted
 };
 
 // A pack's table has such a row for each blob.
@@ -42,9 +44,11 @@ class BlobIndex {
   const PackedBlob& operator[](size_t number) const { return blobs_[number]; }
   size_t size() const { return blobs_.size(); }
   std::deque<Pack>& packs() { return packs_; }
+  // The total size of the packs that are not deleted.
+  uint64_t stored_bytes() const;
 
   void add(const PackedBlob& blob);
-  // Adds the blobs of the table that lie within the pack.
+  // Adds the blobs of the table that end within the pack.
   void add_table(size_t pack, std::string_view table);
   std::string table_of(const Pack& pack) const;
 

@@ -1,9 +1,11 @@
 #include "nodes/backup/store/pack_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/coding.h"
 #include "core/env/compute.h"
+#include "nodes/backup/store/reserve.h"
 
 namespace dogfs::backup {
 namespace {
@@ -17,7 +19,7 @@ BlobKind kind_of(const Pack& pack) {
   return pack.name.starts_with(kPackStems[0]) ? BlobKind::kData : BlobKind::kRecords;
 }
 
-Task<> PackWriter::wait_for_room() {
+Task<> PackWriter::wait_for_upload_slot() {
   while (uploads_ >= kPackUploadsMax && state_) co_await uploaded_.wait();
 }
 
@@ -35,22 +37,31 @@ Task<Result<BlobId>> PackWriter::add(BlobKind kind, Buffer plain) {
           Sealer sealer(key);
           return seal(sealer);
         });
-  co_await wait_for_room();
+  co_await wait_for_upload_slot();
   if (!state_) co_return fail(state_.error());
   if (!repository_.index().find(blob.first)) append(kind, blob.first, blob.second);
   co_return blob.first;
 }
 
 Task<Result<void>> PackWriter::add_sealed(BlobKind kind, BlobId id, Buffer sealed) {
-  co_await wait_for_room();
+  co_await wait_for_upload_slot();
   if (state_) append(kind, id, sealed);
   co_return state_;
+}
+
+// Packs of data grow with the store, so that its reserve can hold the copy of a pack.
+size_t PackWriter::full_pack_bytes(BlobKind kind) {
+  const size_t largest = repository_.options().pack_bytes;
+  if (!stored_before_) stored_before_ = repository_.index().stored_bytes();
+  if (kind == BlobKind::kRecords) return largest / 4;
+  return std::clamp<size_t>((*stored_before_ + bytes_sent(kind)) / kStoreBytesPerReserveByte,
+                            largest / 4, largest);
 }
 
 void PackWriter::append(BlobKind kind, const BlobId& id, const Buffer& sealed) {
   OpenPack& pack = open_[std::to_underlying(kind)];
   BlobIndex& index = repository_.index();
-  const size_t full = repository_.options().pack_bytes / (kind == BlobKind::kData ? 1 : 4);
+  const size_t full = full_pack_bytes(kind);
   if (pack.bytes.empty()) {
     pack.number = static_cast<uint32_t>(index.packs().size());
     index.packs().push_back(
@@ -69,13 +80,14 @@ void PackWriter::close(OpenPack& pack) {
   const std::string& name = repository_.index().packs()[pack.number].name;
   const Buffer table = repository_.sealer().seal_document(name, std::exchange(pack.table, {}));
   pack.bytes += Encoder().raw(table.text()).u32(static_cast<uint32_t>(table.size())).bytes();
+  repository_.index().packs()[pack.number].bytes = pack.bytes.size();
   pack.sent += pack.bytes.size();
   ++uploads_;
   children_->spawn(upload(name, Buffer::take(std::exchange(pack.bytes, {}))));
 }
 
 Task<> PackWriter::upload(std::string name, Buffer bytes) {
-  auto stored = co_await repository_.store().put(std::move(name), std::move(bytes));
+  auto stored = co_await repository_.put(std::move(name), std::move(bytes));
   if (state_) state_ = std::move(stored);
   --uploads_;
   uploaded_.notify();

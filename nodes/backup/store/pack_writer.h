@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,7 @@
 
 namespace dogfs::backup {
 
-// Records lie apart from data, so that a walk of the tree reads no data.
+// Records and data go into separate packs, so that a walk of the tree reads no data.
 enum class BlobKind : uint8_t { kData, kRecords };
 BlobKind kind_of(const Pack& pack);
 
@@ -22,14 +23,14 @@ class PackWriter {
  public:
   explicit PackWriter(Repository& repository)
       : repository_(repository), uploaded_(repository.env()) {}
-  // Before the first blob.
+  // Names the nursery that runs the uploads. Call it before the first blob is added.
   void upload_in(Nursery& children) { children_ = &children; }
 
   // Skips a blob that the index has.
   Task<Result<BlobId>> add(BlobKind kind, Buffer plain);
   // Copies an encrypted blob from another pack.
   Task<Result<void>> add_sealed(BlobKind kind, BlobId id, Buffer sealed);
-  // Blobs may be added again afterwards.
+  // Uploads the open packs, and waits for all uploads. More blobs may be added afterwards.
   Task<Result<void>> finish();
 
   const Result<void>& state() const { return state_; }
@@ -42,7 +43,8 @@ class PackWriter {
     std::string table;
     uint64_t sent = 0;
   };
-  Task<> wait_for_room();
+  Task<> wait_for_upload_slot();
+  size_t full_pack_bytes(BlobKind kind);
   void append(BlobKind kind, const BlobId& id, const Buffer& sealed);
   void close(OpenPack& pack);
   Task<> upload(std::string name, Buffer bytes);
@@ -50,6 +52,7 @@ class PackWriter {
   Repository& repository_;
   Nursery* children_ = nullptr;
   std::array<OpenPack, 2> open_;
+  std::optional<uint64_t> stored_before_;  // the bytes of the store at the first blob
   size_t uploads_ = 0;
   Event uploaded_;
   Result<void> state_;

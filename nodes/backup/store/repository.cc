@@ -1,15 +1,19 @@
 #include "nodes/backup/store/repository.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <map>
 
 #include <fmt/format.h>
 
+#include "core/base/backoff.h"
 #include "core/base/coding.h"
 #include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/event.h"
 #include "core/env/perform_all.h"
+#include "nodes/backup/store/reserve.h"
 
 namespace dogfs::backup {
 namespace {
@@ -21,6 +25,14 @@ constexpr size_t kStoreReadsAtOnce = 8;
 constexpr uint64_t kWindowBytes = 256 * limits::kKiB;
 constexpr size_t kWindowsMax = 96;
 constexpr size_t kIndexObjectBytes = 4 * limits::kMiB;
+// A download can be bad while the object is intact.
+constexpr int kReadsBeforeDamage = 3;
+constexpr int kDownloadsMax = 8;
+constexpr uint64_t kUnlistedSize = UINT64_MAX;
+constexpr const char* kCatalogObject = "catalog";
+constexpr auto kObjectStems =
+    std::to_array<std::string_view>({"packs/data-", "packs/tree-", "index/", "locks/held-",
+                                     "locks/broken-", "doomed/", "partial/", "reserve/"});
 
 uint64_t leading_number(std::string_view text) {
   uint64_t number = 0;
@@ -28,24 +40,22 @@ uint64_t leading_number(std::string_view text) {
   return number;
 }
 
-// With the four bytes that hold it.
+// The size of a pack's table, including the four bytes that hold the size.
 uint64_t table_size_in(std::string_view end) {
   return uint64_t{Decoder(end.substr(end.size() - std::min<size_t>(end.size(), 4))).u32()} + 4;
 }
 
-Task<Result<void>> read_manifest(Repository& repository, std::string name, Manifest& into) {
-  const auto bytes = co_await repository.get_document(name);
-  if (!bytes && !is_damage(bytes.error())) co_return fail(bytes.error());
-  // A prune deletes the data of every backup that is left out here, so the listing must agree.
-  if (!bytes && bytes.error().is(Code::kNotFound)) {
-    CO_TRY(listed, co_await repository.list(name.substr(0, name.find('/'))));
-    if (!std::ranges::binary_search(listed, name, {}, &StoredObject::name))
-      co_return Result<void>();
-  }
-  if (bytes) into = decode_manifest(bytes->text()).value_or(Manifest());
-  into.number = leading_number(name.substr(name.find('/') + 1));
-  into.object = std::move(name);
-  co_return Result<void>();
+bool is_intact_format(std::string_view text, std::string_view head) {
+  return text.starts_with(head) && text.size() == head.size() + kRandomDigits + 1 &&
+         crypto::from_hex(text.substr(head.size(), kRandomDigits));
+}
+
+// Keeps the first entry of each name. A pack that counted twice would pass for its own spare copy.
+void sort_without_repeats(std::vector<StoredObject>& objects) {
+  std::map<std::string, uint64_t> sizes;
+  for (StoredObject& object : objects) sizes.try_emplace(std::move(object.name), object.bytes);
+  objects.clear();
+  for (const auto& [name, bytes] : sizes) objects.push_back({name, bytes});
 }
 
 Task<> try_unless_failed(Task<Result<void>> work, Result<void>& outcome) {
@@ -54,6 +64,16 @@ Task<> try_unless_failed(Task<Result<void>> work, Result<void>& outcome) {
 }
 
 }  // namespace
+
+bool is_own_object(std::string_view name) {
+  if (name.size() <= kRandomDigits) return false;
+  const std::string_view stem = name.substr(0, name.size() - kRandomDigits);
+  if (name.find_first_not_of("0123456789abcdef", stem.size()) != name.npos) return false;
+  if (!stem.starts_with("backups/") && !stem.starts_with("pending/"))
+    return std::ranges::count(kObjectStems, stem) > 0;
+  const std::string_view number = stem.substr(stem.find('/') + 1);
+  return number == fmt::format("{:010}-", leading_number(number));
+}
 
 Task<Result<void>> try_each(Env& env, size_t at_once, size_t count,
                             std::function<Task<Result<void>>(size_t)> work) {
@@ -74,15 +94,20 @@ struct Repository::Window {
 Repository::Repository(Env& env, Store& store, RepositoryOptions options)
     : env_(env), store_(store), options_(std::move(options)), sealer_(options_.key) {}
 
+Task<Result<Buffer>> Repository::get_format(std::string head) {
+  co_return co_await get_checked({"format", kUnlistedSize}, [&](std::string_view text) {
+    return is_intact_format(text, head);
+  });
+}
+
 // A manifest that opens proves the key, so a damaged `format` locks nobody out.
 Task<Result<void>> Repository::open() {
-  const auto format = co_await store_.get("format", {});
-  if (!format && !is_damage(format.error())) co_return fail(format.error());
-  const std::string_view text = format ? format->text() : "";
   const std::string head = fmt::format("{}{}\nkey {}\nstore ", kFormatWords, kBackupFormat,
                                        key_fingerprint(options_.key));
-  if (text.starts_with(head) && text.size() == head.size() + kRandomDigits + 1 &&
-      crypto::from_hex(text.substr(head.size(), kRandomDigits))) {
+  const auto format = co_await get_format(head);
+  if (!format && !is_damage(format.error())) co_return fail(format.error());
+  const std::string_view text = format ? format->text() : "";
+  if (is_intact_format(text, head)) {
     id_ = text.substr(head.size(), kRandomDigits);
     co_return Result<void>();
   }
@@ -95,7 +120,8 @@ Task<Result<void>> Repository::open() {
   CO_TRY(found, co_await manifests());
   if (!found.intact.empty()) co_return Result<void>();
   if (!format && found.damaged.empty())
-    co_return fail(Code::kNotFound, "the store has no backups; check its address");
+    co_return fail(Code::kNotFound,
+                   "the store has no backups; check its address, or see dogfs backup undelete");
   if (version == 0 && found.damaged.empty())
     co_return fail(Code::kExists,
                    "the store has an object named format that is not of a backup; "
@@ -112,7 +138,7 @@ Task<Result<void>> Repository::create() {
       co_return opened;
   if (!id_.empty()) co_return Result<void>();
   id_ = new_name();
-  co_return co_await store_.put(
+  co_return co_await put(
       "format", Buffer::take(fmt::format("{}{}\nkey {}\nstore {}\n", kFormatWords, kBackupFormat,
                                          key_fingerprint(options_.key), id_)));
 }
@@ -122,40 +148,123 @@ std::string Repository::new_name() {
 }
 
 Task<Result<std::vector<StoredObject>>> Repository::list(std::string folder) {
+  CO_TRY(earlier, co_await store_.list(folder));
   CO_TRY(objects, co_await store_.list(folder));
-  std::erase_if(objects, [&](const StoredObject& object) {
-    const std::string_view name = std::string_view(object.name).substr(folder.size() + 1);
-    return name.size() < kRandomDigits ||
-           name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != name.npos ||
-           !crypto::from_hex(name.substr(name.size() - kRandomDigits));
-  });
-  std::ranges::sort(objects, {}, &StoredObject::name);
+  objects.insert(objects.end(), earlier.begin(), earlier.end());
+  std::erase_if(objects, [](const StoredObject& object) { return !is_own_object(object.name); });
+  sort_without_repeats(objects);
   co_return objects;
 }
 
-Task<Result<void>> Repository::put_document(std::string name, std::string plain) {
-  co_return co_await store_.put(name, sealer_.seal_document(name, plain));
+Task<Result<void>> Repository::put(std::string name, Buffer bytes) {
+  const bool is_first = !std::exchange(has_put_, true);
+  auto stored = co_await store_.put(name, bytes);
+  if (stored || !stored.error().is(Code::kNoSpace) || !may_use_reserve_) co_return stored;
+  // Later, the folder may hold uploads of this run.
+  if (is_first) CO_TRY_VOID(co_await remove_partial_objects(*this));
+  CO_TRY_VOID(co_await release_reserve(*this));
+  co_return co_await store_.put(name, bytes);
 }
 
-Task<Result<Buffer>> Repository::get_document(std::string name) {
-  for (int reads = 0; reads < kReadsBeforeDamage; ++reads) {
-    CO_TRY(sealed, co_await store_.get(name, {}));
-    if (auto plain = sealer_.open_document(name, sealed.text())) co_return *std::move(plain);
+Task<Result<void>> Repository::put_document(std::string name, std::string plain) {
+  co_return co_await put(name, sealer_.seal_document(name, plain));
+}
+
+Task<Result<void>> Repository::put_catalog() {
+  Encoder names;
+  for (const std::string& name : catalog_) names.text(name);
+  return put_document(kCatalogObject, std::move(names).take());
+}
+
+Task<Result<void>> Repository::put_manifest(std::string name, std::string plain) {
+  catalog_.push_back(name);
+  // A store may forbid overwriting. Its backups then depend on its listings alone.
+  if (auto entered = co_await put_catalog(); !entered && !entered.error().is(Code::kDenied))
+    co_return entered;
+  CO_TRY_VOID(co_await put_document(std::move(name), std::move(plain)));
+  co_await adjust_reserve(*this);
+  co_return Result<void>();
+}
+
+Task<Result<Buffer>> Repository::get_checked(StoredObject object,
+                                             std::function<bool(std::string_view)> is_intact) {
+  const bool is_listed = object.bytes != kUnlistedSize;
+  Buffer previous;
+  int equal = 0;
+  int misses = 0;
+  for (int downloads = 0; downloads < kDownloadsMax; ++downloads) {
+    if (downloads > 0 && is_listed) co_await env_.sleep(Backoff(10ms, 1s).after(downloads));
+    auto bytes = co_await store_.get(object.name, {.object_bytes = is_listed ? object.bytes : 0});
+    if (!bytes && !is_damage(bytes.error())) co_return bytes;
+    if (!bytes && bytes.error().is(Code::kNotFound) && ++misses == kReadsBeforeDamage)
+      co_return bytes;
+    if (!bytes || (is_listed && bytes->size() != object.bytes)) continue;
+    equal = *bytes == previous ? equal + 1 : 1;
+    if (is_intact(bytes->text()) || equal == kReadsBeforeDamage) co_return bytes;
+    previous = *std::move(bytes);
   }
-  co_return fail(Code::kCorrupt, "the object {} is damaged", name);
+  co_return fail(Code::kUnavailable,
+                 "the downloads of {} differ from each other or from the listed size; check the "
+                 "store, any proxy, and this machine's memory",
+                 object.name);
+}
+
+Task<Result<Buffer>> Repository::get_document(StoredObject object) {
+  std::optional<Buffer> plain;
+  const auto opens = [&](std::string_view sealed) {
+    plain = sealer_.open_document(object.name, sealed);
+    return plain.has_value();
+  };
+  CO_TRY_VOID(co_await get_checked(object, opens));
+  if (plain) co_return *std::move(plain);
+  co_return fail(Code::kCorrupt, "the object {} is damaged", object.name);
+}
+
+Task<Result<void>> Repository::add_cataloged(std::vector<StoredObject>& manifests) {
+  const auto names = co_await get_document({kCatalogObject, kUnlistedSize});
+  if (!names && !is_damage(names.error())) co_return fail(names.error());
+  // Mutant M6704: a prune trusts a listing that omits a backup.
+  for (Decoder in(names ? names->text() : ""); in.ok() && !in.at_end() && !MUTANT("M6704");)
+    if (const std::string_view name = in.text(); is_own_object(name))
+      manifests.push_back({std::string(name), kUnlistedSize});
+  sort_without_repeats(manifests);
+  co_return Result<void>();
+}
+
+Task<Result<void>> Repository::read_manifest(StoredObject object, Manifests& into) {
+  const std::string& name = object.name;
+  const auto bytes = co_await get_document(object);
+  if (!bytes && !is_damage(bytes.error())) co_return fail(bytes.error());
+  // A prune deletes the data of every backup that is left out here, so the listing must agree.
+  if (!bytes && bytes.error().is(Code::kNotFound)) {
+    if (object.bytes == kUnlistedSize) co_return Result<void>();
+    CO_TRY(listed, co_await list(name.substr(0, name.find('/'))));
+    if (!std::ranges::binary_search(listed, name, {}, &StoredObject::name))
+      co_return Result<void>();
+    into.some_missing = true;
+  }
+  Manifest manifest = bytes ? decode_manifest(bytes->text()).value_or(Manifest()) : Manifest();
+  manifest.number = leading_number(name.substr(name.find('/') + 1));
+  manifest.object = name;
+  into.last_number = std::max(into.last_number, manifest.number);
+  auto& group = manifest.path.empty() ? into.damaged : into.intact;
+  group.push_back(std::move(manifest));
+  co_return Result<void>();
 }
 
 Task<Result<Manifests>> Repository::manifests(std::string folder) {
+  const bool has_catalog = folder == "backups";
   CO_TRY(objects, co_await list(std::move(folder)));
-  std::vector<Manifest> all(objects.size());
-  const auto read_one = [&](size_t i) { return read_manifest(*this, objects[i].name, all[i]); };
-  CO_TRY_VOID(co_await try_each(env_, kStoreReadsAtOnce, all.size(), read_one));
+  if (has_catalog) CO_TRY_VOID(co_await add_cataloged(objects));
   Manifests out;
-  for (Manifest& manifest : all) {
-    if (manifest.object.empty()) continue;
-    out.last_number = std::max(out.last_number, manifest.number);
-    (manifest.path.empty() ? out.damaged : out.intact).push_back(std::move(manifest));
+  const auto read_one = [&](size_t i) { return read_manifest(objects[i], out); };
+  CO_TRY_VOID(co_await try_each(env_, kStoreReadsAtOnce, objects.size(), read_one));
+  std::vector<std::string> names;
+  for (std::vector<Manifest>* group : {&out.intact, &out.damaged}) {
+    std::ranges::sort(*group, {}, &Manifest::object);
+    for (const Manifest& manifest : *group) names.push_back(manifest.object);
   }
+  if (has_catalog) catalog_ = std::move(names);
   co_return out;
 }
 
@@ -166,13 +275,13 @@ Pack* Repository::find_pack(std::string_view name, size_t* number) {
   return &*found;
 }
 
-// A list of doomed packs goes after its packs, so it is read before they are listed.
+// A list of doomed packs is deleted after its packs, so it is read before they are listed.
 Task<Result<void>> Repository::list_packs() {
   CO_TRY(lists, co_await list("doomed"));
   doomed_lists_ = lists;
   std::string doomed;
   for (const StoredObject& object : lists) {
-    const auto names = co_await get_document(object.name);
+    const auto names = co_await get_document(object);
     if (!names && !is_damage(names.error())) co_return fail(names.error());
     if (names) doomed += names->text();
   }
@@ -187,8 +296,9 @@ Task<Result<void>> Repository::list_packs() {
 Task<Result<void>> Repository::load_caches() {
   CO_TRY(caches, co_await list("index"));
   for (const StoredObject& object : caches) {
-    const auto tables = co_await get_document(object.name);
+    const auto tables = co_await get_document(object);
     if (!tables && !is_damage(tables.error())) co_return fail(tables.error());
+    if (!tables && tables.error().is(Code::kNotFound)) lacks_cache_ = true;
     for (Decoder in(tables ? tables->text() : ""); in.ok() && !in.at_end();) {
       size_t number = 0;
       Pack* pack = find_pack(in.text(), &number);
@@ -210,17 +320,22 @@ Task<Result<void>> Repository::load_table(size_t number) {
   Pack& pack = index_.packs()[number];
   const auto read_end = [&](uint64_t bytes) {
     bytes = std::min({bytes, pack.bytes, kObjectBytesMax});
-    return store_.get(pack.name, {pack.bytes - bytes, bytes});
+    return store_.get(pack.name, {pack.bytes - bytes, bytes, pack.bytes});
   };
   std::optional<Buffer> table;
-  for (int reads = 0; !table && reads < kReadsBeforeDamage; ++reads) {
-    auto end = co_await read_end(4 * limits::kKiB);
-    if (end && table_size_in(end->text()) > end->size())
-      end = co_await read_end(table_size_in(end->text()));
-    if (!end && !is_damage(end.error())) co_return fail(end.error());
-    if (end) table = table_in(pack, end->text());
-  }
+  const auto has_table = [&](std::string_view bytes) {
+    table = table_in(pack, bytes);
+    return table.has_value();
+  };
+  auto end = co_await read_end(4 * limits::kKiB);
+  if (end && table_size_in(end->text()) > end->size())
+    end = co_await read_end(table_size_in(end->text()));
+  if (end ? !has_table(end->text()) : is_damage(end.error()))
+    end = co_await get_checked({pack.name, pack.bytes}, has_table);
+  if (!end && !is_damage(end.error())) co_return fail(end.error());
   pack.damaged = !table;
+  pack.missing = !end;
+  pack.spared = !table && lacks_cache_;  // the missing cache may have the table
   if (table) index_.add_table(number, table->text());
   co_return Result<void>();
 }
@@ -228,6 +343,7 @@ Task<Result<void>> Repository::load_table(size_t number) {
 // Doomed packs come last, so that the index prefers other copies of their blobs.
 Task<Result<void>> Repository::load_index(Doomed doomed) {
   index_ = {};
+  lacks_cache_ = false;
   windows_.clear();
   CO_TRY_VOID(co_await list_packs());
   CO_TRY_VOID(co_await load_caches());
@@ -261,6 +377,7 @@ Task<Result<void>> Repository::cache_index(size_t packs_min) {
 
 Task<Result<Buffer>> Repository::read_range(uint32_t pack, ObjectRange range) {
   const std::string name = index_.packs()[pack].name;
+  range.object_bytes = index_.packs()[pack].bytes;
   auto bytes = co_await store_.get(name, range);
   if (bytes) bytes_read_ += bytes->size();
   if (bytes || !bytes.error().is(Code::kNotFound)) co_return bytes;
@@ -284,8 +401,8 @@ Task<Result<Buffer>> Repository::read_window(uint32_t pack, uint64_t offset) {
   co_return window->bytes;
 }
 
-Task<Result<Buffer>> Repository::read_sealed(PackedBlob blob) {
-  if (blob.length > kSmallBlobBytes)
+Task<Result<Buffer>> Repository::read_sealed(PackedBlob blob, bool with_neighbours) {
+  if (!with_neighbours || blob.length > kSmallBlobBytes)
     co_return co_await read_range(blob.pack, {blob.offset, blob.length});
   std::vector<Buffer> parts;
   const uint64_t end = uint64_t{blob.offset} + blob.length;
@@ -303,7 +420,15 @@ Task<Result<Buffer>> Repository::read(BlobId id) {
   if (!number)
     co_return fail(Code::kCorrupt, "an object of packs/ that holds it is missing or damaged");
   const PackedBlob blob = index_[*number];
-  CO_TRY(sealed, co_await read_sealed(blob));
+  for (int reads = 1;; ++reads) {
+    auto plain = co_await read_once(blob, reads == 1);
+    if (plain || !is_damage(plain.error()) || reads == kReadsBeforeDamage) co_return plain;
+  }
+}
+
+Task<Result<Buffer>> Repository::read_once(PackedBlob blob, bool with_neighbours) {
+  const BlobId id = blob.id;
+  CO_TRY(sealed, co_await read_sealed(blob, with_neighbours));
   std::optional<Buffer> plain;
   if (sealed.size() <= kSmallBlobBytes)
     plain = sealer_.open(id, sealed.text());

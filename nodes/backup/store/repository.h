@@ -1,6 +1,6 @@
 #pragma once
 // Repository: the backups in one Store, as one command reads them with their key. Call open()
-// first, and read manifests before load_index(), so that the index has all that they name. One
+// first, and read manifests before load_index(), so that the index has all their blobs. One
 // thread; any number of reads at a time. Errors: those of the Store; kCorrupt names the object.
 
 #include <functional>
@@ -19,24 +19,25 @@ namespace dogfs::backup {
 // Larger blobs are encrypted off the event loop, and read by a request of their own.
 inline constexpr size_t kSmallBlobBytes = 128 * limits::kKiB;
 
-// A download can be bad while the object is intact, and a repair deletes damaged objects.
-inline constexpr int kReadsBeforeDamage = 3;
-
 struct RepositoryOptions {
   crypto::Key key{};
   std::function<void(const std::string&)> notice = [](const std::string&) {};
   size_t pack_bytes = 16 * limits::kMiB;
   size_t chunk_bytes = limits::kMiB;
-  Duration lock_silence = 20s;  // after which a lock is taken over
+  Duration lock_silence = 20s;  // a lock that is not renewed for so long is broken
 };
 
 struct Manifests {
   std::vector<Manifest> intact;   // by number
   std::vector<Manifest> damaged;  // only their numbers and objects
   uint64_t last_number = 0;
+  bool some_missing = false;  // `damaged` has a manifest that is listed, but was never read
 };
 
-// Whether the object is at fault, and not the way to the store.
+// Whether DogFS gives such a name to an object in a folder. Other objects are never touched.
+bool is_own_object(std::string_view name);
+
+// Whether the object is at fault, and not the connection. This alone justifies no deletion.
 inline bool is_damage(const Error& error) {
   return error.is(Code::kCorrupt) || error.is(Code::kNotFound);
 }
@@ -61,16 +62,30 @@ class Repository {
 
   // 32 random hexadecimal digits.
   std::string new_name();
-  // By name, and without the objects that other programs have put there.
+  // Sorted by name, without the objects of other programs. It joins two listings, because a store
+  // that is being repaired or restarted may omit names.
   Task<Result<std::vector<StoredObject>>> list(std::string folder);
-  Task<Result<void>> put_document(std::string name, std::string plain);
-  Task<Result<Buffer>> get_document(std::string name);
+  // Downloads a listed object until its bytes pass `is_intact`, or until three downloads of the
+  // listed size are equal. So returned bytes that fail the test prove damage. kUnavailable: the
+  // downloads keep differing. kNotFound: the store has said three times that the object is missing.
+  Task<Result<Buffer>> get_checked(StoredObject object,
+                                   std::function<bool(std::string_view)> is_intact);
   Task<Result<Manifests>> manifests(std::string folder = "backups");
+
+  // From now on, a put into a full store deletes the reserve (reserve.h) and tries again.
+  void allow_use_of_reserve() { may_use_reserve_ = true; }
+  Task<Result<void>> put(std::string name, Buffer bytes);
+  Task<Result<void>> put_document(std::string name, std::string plain);
+  // Under the lock, after manifests() and load_index(): enters a new backup in the catalog, stores
+  // its manifest, and tops up the reserve.
+  Task<Result<void>> put_manifest(std::string name, std::string plain);
+  // Under the lock: stores the names of the backups that manifests() has found last.
+  Task<Result<void>> put_catalog();
 
   // A new backup must not rely on doomed packs.
   enum class Doomed : uint8_t { kRead, kIgnored };
   Task<Result<void>> load_index(Doomed doomed);
-  // Repeats the tables of the packs that are not cached in index/, if they are so many.
+  // Copies the tables of uncached packs into index/, if there are at least `packs_min` such packs.
   static constexpr size_t kUncachedPacksMax = 16;
   Task<Result<void>> cache_index(size_t packs_min = kUncachedPacksMax);
   // The objects of doomed/ that load_index() has read.
@@ -83,12 +98,17 @@ class Repository {
 
  private:
   struct Window;
+  Task<Result<Buffer>> get_format(std::string head);
+  Task<Result<Buffer>> get_document(StoredObject object);
+  Task<Result<void>> add_cataloged(std::vector<StoredObject>& manifests);
+  Task<Result<void>> read_manifest(StoredObject object, Manifests& into);
+  Task<Result<Buffer>> read_once(PackedBlob blob, bool with_neighbours);
   Task<Result<void>> list_packs();
   Task<Result<void>> load_caches();
   Task<Result<void>> load_table(size_t number);
   Task<Result<Buffer>> read_range(uint32_t pack, ObjectRange range);
   Task<Result<Buffer>> read_window(uint32_t pack, uint64_t offset);
-  Task<Result<Buffer>> read_sealed(PackedBlob blob);
+  Task<Result<Buffer>> read_sealed(PackedBlob blob, bool with_neighbours);
   Pack* find_pack(std::string_view name, size_t* number = nullptr);
 
   Env& env_;
@@ -98,8 +118,12 @@ class Repository {
   BlobIndex index_;
   std::string id_;
   std::vector<StoredObject> doomed_lists_;
-  std::list<std::shared_ptr<Window>> windows_;  // the last that was used comes first
+  std::list<std::shared_ptr<Window>> windows_;  // most recently used first
   uint64_t bytes_read_ = 0;
+  std::vector<std::string> catalog_;
+  bool lacks_cache_ = false;  // a listed object of index/ is missing
+  bool may_use_reserve_ = false;
+  bool has_put_ = false;
 };
 
 // Calls `work` for each index below `count`, some at a time, until a call fails.

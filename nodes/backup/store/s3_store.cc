@@ -1,13 +1,14 @@
 #include "nodes/backup/store/s3_store.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include <fmt/format.h>
 
-#include "core/base/backoff.h"
+#include "core/base/mutation.h"
 #include "core/env/compute.h"
 #include "core/env/env.h"
-#include "core/namespace/api/path.h"
 #include "core/rpc/waits.h"
 #include "core/s3/answers.h"
 #include "core/s3/checksums/digest.h"
@@ -15,121 +16,194 @@
 namespace dogfs::backup {
 namespace {
 
-constexpr Duration kFirstAnswerLimit = waits::kHttpFirstAnswer;
-constexpr Duration kStoreAnswerLimit = waits::kBackupStore;
-constexpr Duration kFirstAnswerPatience = waits::kAnswer;
-constexpr Duration kStorePatience = waits::kHttpSilence;
+Result<void> believe_if(bool agrees) {
+  if (agrees) return {};
+  return fail(
+      Code::kUnavailable,
+      "that does not fit the request or the bucket's listing: check the store, and any proxy");
+}
 
-// kUnavailable: the same request may succeed later.
-Error refusal_of_store(const nodes::S3Request& request, const nodes::S3Answer& answer) {
-  const std::string words = answer.body.size() < limits::kMiB ? s3::read_error(answer.body) : "";
-  const std::string_view code = std::string_view(words).substr(0, words.find(':'));
-  const auto refusal = [&](Code kind, std::string_view advice) {
-    return Error{kind, fmt::format("the store answered {} {} with {} {}{}", request.method,
-                                   request.path, answer.status, metadata::shown(words), advice)};
-  };
-  if (answer.status == 507 || code.contains("Quota") || code.contains("StorageFull"))
-    return refusal(Code::kNoSpace, "; it is full: make room, or run dogfs backup prune");
-  if (code == "NoSuchBucket") return refusal(Code::kInvalid, "; create the bucket first");
-  if (code == "RequestTimeTooSkewed")
-    return refusal(Code::kDenied, "; check the clocks of this machine and of the store");
-  if (code == "InvalidObjectState")
-    return refusal(Code::kDenied, "; the object is archived: restore it in the store first");
-  if (code == "BadDigest" || code == "IncompleteBody")
-    return refusal(Code::kUnavailable, "; the request was damaged on its way");
-  if (answer.status == 413)
-    return refusal(Code::kIo, "; raise the limit on request bodies in the store or its proxy");
-  if (answer.status == 404 && !request.query.empty())
-    return refusal(Code::kNotFound, "; name the bucket in the path of the URL, not in its host");
-  if (answer.status == 404) return refusal(Code::kNotFound, "");
-  if (answer.status == 416) return refusal(Code::kCorrupt, "; the object is too short");
-  if (answer.status == 401 || answer.status == 403 || code == "ExpiredToken")
-    return refusal(Code::kDenied, "; check AWS_ACCESS_KEY_ID, its secret and its rights");
-  if (answer.status == 408 || answer.status == 429 || code == "RequestTimeout" ||
-      code == "OperationAborted" || (answer.status >= 500 && answer.status != 501))
-    return refusal(Code::kUnavailable, "; it may be overloaded or full");
-  return refusal(Code::kIo, "; check its address and --region");
+bool is_asked_range(const nodes::S3Answer& answer, ObjectRange range) {
+  const uint64_t size = answer.body.size();
+  const std::string_view header = answer.headers.get("content-range");
+  const uint64_t end = range.offset + size;
+  const bool ends_object = range.object_bytes > 0 ? end == range.object_bytes
+                                                  : header.ends_with(fmt::format("/{}", end));
+  return size > 0 && header.starts_with(fmt::format("bytes {}-{}/", range.offset, end - 1)) &&
+         (size == range.length || (ends_object && (size < range.length || range.length == 0)));
+}
+
+// Web servers give their pages an ETag too, but a type of text.
+bool looks_like_object(const nodes::S3Answer& answer) {
+  return answer.status == 200 && answer.headers.has("etag") &&
+         answer.headers.has("content-length") &&
+         !answer.headers.get("content-type").starts_with("text/");
+}
+
+Task<std::string> offloaded_md5(Env& env, Buffer bytes) {
+  return offload(env, bytes.size(),
+                 [bytes] { return s3::Digest::of(s3::Algorithm::kMd5, bytes.text()); });
+}
+
+Task<Result<void>> check_no_content(const nodes::S3Answer* answer) {
+  co_return believe_if(answer->body.empty());
 }
 
 }  // namespace
 
+S3Store::S3Store(Env& env, S3StoreOptions options)
+    : env_(env), client_(env, std::move(options), waits::kBackupStore, kObjectBytesMax) {}
+
 std::string S3Store::path_of(const std::string& name) const {
-  return fmt::format("/{}/{}{}", options_.bucket, options_.prefix, name);
+  return '/' + client_.options().prefix + name;
 }
 
-Task<Result<nodes::S3Answer>> S3Store::ask(nodes::S3Request request) {
-  request.resend_on_stale_connection = true;
-  const bool is_known = answers_;
-  if (idle_.empty() || !is_known)
-    idle_.push_back(std::make_unique<nodes::S3Client>(
-        env_, options_.endpoint, is_known ? kStoreAnswerLimit : kFirstAnswerLimit,
-        kObjectBytesMax));
-  auto client = std::move(idle_.back());
-  idle_.pop_back();
-  Instant give_up = kNever;
-  for (Backoff pauses(250ms, 8s);; co_await env_.sleep(with_jitter(pauses.next(), env_.random()))) {
-    auto answer = co_await client->ask(request);
-    if (!answer)
-      answer = fail(Code::kUnavailable, "the store is unreachable: {}", answer.error().message);
-    else if (!answer->good())
-      answer = fail(refusal_of_store(request, *answer));
-    if (answer || !answer.error().is(Code::kUnavailable)) {
-      answers_ = true;
-      if (is_known) idle_.push_back(std::move(client));
-      co_return answer;
+Task<Result<void>> S3Store::visit_listing(std::string name_prefix, bool versions, Visit visit) {
+  const std::string prefix = client_.options().prefix + name_prefix;
+  std::set<http::Query> asked;
+  for (http::Query from; asked.insert(from).second;) {
+    CO_TRY(page, co_await client_.list(prefix, versions, from));
+    for (s3::ListedObject& object : page.objects) {
+      if (!object.key.starts_with(prefix)) continue;
+      object.key.erase(0, client_.options().prefix.size());
+      visit(object);
     }
-    give_up = std::min(give_up, env_.now() + (is_known ? kStorePatience : kFirstAnswerPatience));
-    if (env_.now() < give_up) continue;
-    answers_ = false;
-    co_return answer;
+    if (page.next.empty()) co_return Result<void>();
+    from = std::move(page.next);
   }
+  co_return fail(Code::kIo, "the store's listing of {:?} repeats its pages; check the store",
+                 prefix);
+}
+
+Task<Result<std::vector<StoredObject>>> S3Store::list(std::string folder) {
+  std::vector<StoredObject> all;
+  const auto add = [&](const s3::ListedObject& object) {
+    all.push_back({object.key, object.size});
+  };
+  CO_TRY_VOID(co_await visit_listing(folder + '/', false, add));
+  co_return all;
+}
+
+Task<Result<std::optional<uint64_t>>> S3Store::listed_size(std::string name) {
+  std::optional<uint64_t> size;
+  const auto listed = co_await visit_listing(name, false, [&](const s3::ListedObject& object) {
+    if (object.key == name) size = object.size;
+  });
+  if (listed) co_return size;
+  // A listing that is "not found" says nothing about the object.
+  co_return fail(listed.error().is(Code::kNotFound) ? listed.error().as(Code::kIo)
+                                                    : listed.error());
+}
+
+// The ETag is no MD5 in a bucket that encrypts with KMS.
+Task<Result<void>> S3Store::check_put(const nodes::S3Answer* answer, StoredObject object,
+                                      std::string md5) {
+  // Mutant M6702: a proxy's page with status 200 counts as a stored object.
+  if (answer->headers.get("etag").contains(s3::to_hex(md5)) || MUTANT("M6702"))
+    co_return Result<void>();
+  CO_TRY(size, co_await listed_size(object.name));
+  co_return believe_if(size == object.bytes && !answer->body.contains('<'));
 }
 
 // A bucket with object lock demands Content-MD5.
 Task<Result<void>> S3Store::put(std::string name, Buffer bytes) {
   nodes::S3Request request{.method = "PUT", .path = path_of(name), .body = bytes};
-  const std::string digest = co_await offload(
-      env_, bytes.size(), [bytes] { return s3::Digest::of(s3::Algorithm::kMd5, bytes.text()); });
-  request.headers.add("content-md5", s3::to_base64(digest));
-  CO_TRY(answer, co_await ask(request));
-  if (!s3::read_error(answer.body).empty()) co_return fail(refusal_of_store(request, answer));
+  const std::string md5 = co_await offloaded_md5(env_, bytes);
+  request.headers.add("content-md5", s3::to_base64(md5));
+  const auto check = [&](const nodes::S3Answer& answer) {
+    return check_put(&answer, {name, bytes.size()}, md5);
+  };
+  CO_TRY_VOID(co_await client_.ask({std::move(request), check}));
   co_return Result<void>();
 }
 
-Task<Result<Buffer>> S3Store::get(std::string name, ObjectRange range) {
-  nodes::S3Request request{.path = path_of(name)};
+// Some proxies replace every NoSuchKey with their own page. Then the listing speaks for the store.
+Task<Result<void>> S3Store::check_get(const nodes::S3Answer* answer, std::string name,
+                                      ObjectRange range) {
+  if (answer->status == 206) co_return believe_if(is_asked_range(*answer, range));
+  if (answer->good() && range.object_bytes > 0)
+    co_return believe_if(answer->body.size() == range.object_bytes);
+  if (looks_like_object(*answer)) co_return Result<void>();
+  CO_TRY(size, co_await listed_size(std::move(name)));
+  // Mutant M6701: a repair deletes a pack for a proxy's 404 page.
+  if (answer->status == 404 && (!size || MUTANT("M6701")))
+    co_return fail(Code::kNotFound, "it lists no such object");
+  co_return believe_if(answer->good() && size == answer->body.size());
+}
+
+Task<Result<nodes::S3Answer>> S3Store::get_answer(std::string name, ObjectRange range) {
+  nodes::BucketCall call{
+      .request = {.path = path_of(name)},
+      .check = [&](const nodes::S3Answer& answer) { return check_get(&answer, name, range); },
+      .checks_404_pages = true};
   if (range.length > 0)
-    request.headers.add("range",
-                        fmt::format("bytes={}-{}", range.offset, range.offset + range.length - 1));
-  CO_TRY(answer, co_await ask(std::move(request)));
+    call.request.headers.add(
+        "range", fmt::format("bytes={}-{}", range.offset, range.offset + range.length - 1));
+  co_return co_await client_.ask(std::move(call));
+}
+
+Task<Result<bool>> S3Store::has_other_checksum(std::string name, Buffer bytes) {
+  CO_TRY(answer, co_await get_answer(name, {0, bytes.empty() ? 0U : 1U, bytes.size()}));
+  const std::string md5 = s3::to_hex(co_await offloaded_md5(env_, bytes));
+  std::string etag = http::lower_case(answer.headers.get("etag"));
+  std::erase(etag, '"');
+  co_return etag.size() == md5.size() && etag != md5 &&
+      !answer.headers.get("x-amz-server-side-encryption").starts_with("aws:kms");
+}
+
+Task<Result<Buffer>> S3Store::get(std::string name, ObjectRange range) {
+  CO_TRY(answer, co_await get_answer(std::move(name), range));
   Buffer bytes = Buffer::take(std::move(answer.body));
   if (range.length == 0 || answer.status == 206) co_return bytes;
   // The store has ignored the range.
   co_return Buffer::copy(bytes.text().substr(std::min(range.offset, bytes.size()), range.length));
 }
 
-Task<Result<std::vector<StoredObject>>> S3Store::list(std::string folder) {
-  const std::string prefix = options_.prefix + folder + '/';
-  std::vector<StoredObject> all;
-  for (http::Query from;;) {
-    nodes::S3Request request{.path = '/' + options_.bucket, .query = from};
-    request.query.insert(request.query.end(),
-                         {{"list-type", "2"}, {"encoding-type", "url"}, {"prefix", prefix}});
-    CO_TRY(answer, co_await ask(std::move(request)));
-    const auto page = s3::read_listing(answer.body);
-    if (!page || (!from.empty() && from == page->next))
-      co_return fail(Code::kIo, "the store does not list {} as S3 does; check its address", prefix);
-    for (const s3::ListedObject& object : page->objects)
-      if (object.key.starts_with(prefix))
-        all.push_back({object.key.substr(options_.prefix.size()), object.size});
-    if (page->next.empty()) co_return all;
-    from = page->next;
-  }
+Task<Result<void>> S3Store::check_remove(const nodes::S3Answer* answer, std::string name) {
+  if (answer->status == 204) co_return Result<void>();
+  CO_TRY(size, co_await listed_size(std::move(name)));
+  co_return believe_if(!size);
 }
 
 Task<Result<void>> S3Store::remove(std::string name) {
-  const auto answer = co_await ask({.method = "DELETE", .path = path_of(name)});
+  const auto check = [&](const nodes::S3Answer& answer) { return check_remove(&answer, name); };
+  const auto answer = co_await client_.ask({.request = {.method = "DELETE", .path = path_of(name)},
+                                            .check = check,
+                                            .checks_404_pages = true});
   if (!answer && !answer.error().is(Code::kNotFound)) co_return fail(answer.error());
+  co_return Result<void>();
+}
+
+Task<Result<std::vector<S3Store::HiddenObject>>> S3Store::list_hidden(std::string name_prefix) {
+  struct History {
+    bool has_version = false;
+    bool is_hidden = false;
+    std::vector<std::string> markers;
+  };
+  std::map<std::string, History> histories;
+  const auto add = [&](const s3::ListedObject& entry) {
+    History& history = histories[entry.key];
+    if (!entry.marker) history.has_version = true;
+    if (!entry.marker || entry.version.empty()) return;
+    history.is_hidden = history.is_hidden || entry.latest;
+    history.markers.push_back(entry.version);
+  };
+  CO_TRY_VOID(co_await visit_listing(std::move(name_prefix), true, add));
+  std::vector<HiddenObject> hidden;
+  for (auto& [name, history] : histories)
+    if (history.has_version && history.is_hidden)
+      hidden.push_back({name, std::move(history.markers)});
+  co_return hidden;
+}
+
+Task<Result<void>> S3Store::remove_markers(HiddenObject object) {
+  const auto check = [](const nodes::S3Answer& answer) { return check_no_content(&answer); };
+  for (const std::string& marker : object.markers) {
+    const auto answer = co_await client_.ask(
+        {{.method = "DELETE", .path = path_of(object.name), .query = {{"versionId", marker}}},
+         check});
+    if (!answer && !answer.error().is(Code::kNotFound)) co_return fail(answer.error());
+  }
   co_return Result<void>();
 }
 

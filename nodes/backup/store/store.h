@@ -1,9 +1,10 @@
 #pragma once
-// Store: the place of backups, as four calls on objects. A name is "format" or "FOLDER/NAME". An
+// Store: the storage that holds backups, as four calls on objects. A name is "[FOLDER/]NAME". An
 // object appears whole or not at all, and every later call sees it. One thread; any number of calls
 // at a time.
 //
-// Errors: kNotFound, kDenied, kNoSpace, kIo, kUnavailable. A change that failed may still happen.
+// Errors: kDenied, kNoSpace, kIo, kUnavailable; kNotFound only if the store itself says that the
+// object is missing. A change that failed may still take effect.
 
 #include <cstdint>
 #include <string>
@@ -26,19 +27,25 @@ struct StoredObject {
 struct ObjectRange {
   uint64_t offset = 0;
   uint64_t length = 0;  // 0: the whole object
+  uint64_t object_bytes =
+      0;  // the listed size, which tells the object from a proxy's page; 0: unknown
 };
 
 class Store {
  public:
   virtual ~Store() = default;
-  // Durably.
+  // The object is durable when the call succeeds.
   virtual Task<Result<void>> put(std::string name, Buffer bytes) = 0;
-  // Fewer bytes only where the object ends.
+  // Returns fewer bytes than the range only where the object ends.
   virtual Task<Result<Buffer>> get(std::string name, ObjectRange range) = 0;
-  // In any order. A missing folder is empty.
+  // The order is arbitrary. A missing folder is empty.
   virtual Task<Result<std::vector<StoredObject>>> list(std::string folder) = 0;
   // A missing object is no error.
   virtual Task<Result<void>> remove(std::string name) = 0;
+  // Whether the store has a checksum of the object that these downloaded bytes do not match.
+  virtual Task<Result<bool>> has_other_checksum(std::string /*name*/, Buffer /*bytes*/) {
+    co_return false;
+  }
 };
 
 }  // namespace dogfs::backup

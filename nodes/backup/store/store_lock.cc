@@ -31,7 +31,7 @@ Task<Result<std::vector<std::string>>> StoreLock::held_locks() {
   co_return held;
 }
 
-Task<Result<void>> StoreLock::outwait(std::string other) {
+Task<Result<void>> StoreLock::break_if_abandoned(std::string other) {
   const Duration silence = repository_.options().lock_silence;
   constexpr int kLooks = 4 * kRenewalsPerSilence;
   Buffer first;
@@ -52,7 +52,7 @@ Task<Result<void>> StoreLock::outwait(std::string other) {
     }
     co_await repository_.env().sleep(silence / kLooks);
   }
-  CO_TRY_VOID(co_await repository_.store().put(mark_of_broken(other), {}));
+  CO_TRY_VOID(co_await repository_.put(mark_of_broken(other), {}));
   (void)co_await repository_.store().remove(other);
   co_return Result<void>();
 }
@@ -66,7 +66,7 @@ Task<Result<void>> StoreLock::acquire() {
   Env& env = repository_.env();
   for (int attempt = 0; attempt < kLockAttemptsMax; ++attempt) {
     CO_TRY(others, co_await held_locks());
-    for (const std::string& other : others) CO_TRY_VOID(co_await outwait(other));
+    for (const std::string& other : others) CO_TRY_VOID(co_await break_if_abandoned(other));
     name_ = std::string(kHeldStem) + repository_.new_name();
     CO_TRY_VOID(co_await renew());
     const auto held = co_await held_locks();
@@ -95,14 +95,14 @@ Task<Result<void>> StoreLock::remove_released() {
 Task<> StoreLock::keep_renewing() {
   while (!co_await ended_.wait_for(repository_.options().lock_silence / kRenewalsPerSilence))
     (void)co_await renew();
-  silent_.set();
+  renewals_ended_.set();
 }
 
 Task<> StoreLock::work_beside_renewals(Nursery& children, Work work, Result<void>& outcome) {
   children.spawn(keep_renewing());
   outcome = co_await work(children);
   ended_.set();
-  co_await silent_.wait();
+  co_await renewals_ended_.wait();
 }
 
 Task<Result<void>> StoreLock::hold(std::string holder, Work work) {
@@ -118,8 +118,10 @@ Task<Result<void>> StoreLock::hold(std::string holder, Work work) {
 
 Task<Result<void>> StoreLock::confirm() {
   CO_TRY(held, co_await held_locks());
+  const auto mark = co_await repository_.store().get(mark_of_broken(name_), {});
+  if (!mark && !mark.error().is(Code::kNotFound)) co_return fail(mark.error());
   // Mutant M4701: a prune races a backup that has lost the lock, or the other way round.
-  if (std::ranges::count(held, name_) > 0 || MUTANT("M4701")) co_return Result<void>();
+  if ((std::ranges::count(held, name_) > 0 && !mark) || MUTANT("M4701")) co_return Result<void>();
   co_return fail(Code::kPrecondition,
                  "another run has taken over the store while this run was held up; run it again");
 }

@@ -2,8 +2,8 @@
 // StoreLock: lets one backup or prune change a store at a time. The holder rewrites its lock every
 // few seconds, and a lock that stays the same is broken by the next run. No clock is compared.
 //
-// A holder may only have been paused. So it first stores what it is about to do, then calls
-// confirm(), and then does it (../README.md). Owned by one run.
+// A holder may only have been paused. So it first stores its intent, then calls confirm(), and only
+// then acts (../README.md). Owned by one run.
 
 #include <functional>
 #include <string>
@@ -18,7 +18,7 @@ namespace dogfs::backup {
 class StoreLock {
  public:
   explicit StoreLock(Repository& repository)
-      : repository_(repository), ended_(repository.env()), silent_(repository.env()) {}
+      : repository_(repository), ended_(repository.env()), renewals_ended_(repository.env()) {}
 
   // Runs `work` under the lock, with a nursery that ends with it. `holder` tells others who has the
   // lock. kPrecondition: another run has it. A cancelled call leaves the lock to be broken.
@@ -26,12 +26,14 @@ class StoreLock {
   Task<Result<void>> hold(std::string holder, Work work);
   // kPrecondition: another run has broken the lock.
   Task<Result<void>> confirm();
+  // The name of the lock's object, while the lock is held.
+  const std::string& name() const { return name_; }
   // For a prune: removes the locks that runs without the right to delete have emptied.
   Task<Result<void>> remove_released();
 
  private:
   Task<Result<std::vector<std::string>>> held_locks();
-  Task<Result<void>> outwait(std::string other);
+  Task<Result<void>> break_if_abandoned(std::string other);
   Task<Result<void>> acquire();
   Task<Result<void>> renew();
   Task<> keep_renewing();
@@ -43,7 +45,7 @@ class StoreLock {
   std::string name_;
   uint64_t renewals_ = 0;
   Event ended_;
-  Event silent_;  // no renewal is in flight or will follow
+  Event renewals_ended_;  // no renewal is in flight or will follow
 };
 
 }  // namespace dogfs::backup

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <utility>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -60,12 +61,15 @@ Result<std::vector<backup::StoredObject>> list_store_folder(const StorePath& fol
   std::vector<backup::StoredObject> objects;
   std::error_code error;
   std::filesystem::directory_iterator at(folder, error);
-  if (error == std::errc::no_such_file_or_directory) return objects;
+  struct stat link{};
+  if (error == std::errc::no_such_file_or_directory && ::lstat(folder.c_str(), &link) != 0)
+    return objects;
   for (; !error && at != std::filesystem::directory_iterator(); at.increment(error)) {
     struct stat status{};
     if (::stat(at->path().c_str(), &status) != 0 && errno != ENOENT)
       return fail_errno(errno, at->path().native());
-    if (S_ISREG(status.st_mode))
+    // A dangling link is listed: its object is out of reach, and not known to be deleted.
+    if (S_ISREG(status.st_mode) || (status.st_mode == 0 && ::lstat(at->path().c_str(), &link) == 0))
       objects.push_back(
           {folder.filename() / at->path().filename(), static_cast<uint64_t>(status.st_size)});
   }
@@ -75,31 +79,47 @@ Result<std::vector<backup::StoredObject>> list_store_folder(const StorePath& fol
 
 }  // namespace
 
+template <class T, class Call>
+Task<Result<T>> DirectoryStore::while_mounted(size_t work_bytes, Call call) {
+  const bool had_format = has_format_;
+  const auto guarded = [had_format, call, format = StorePath(directory_) / "format"] {
+    const auto has_format = [&] { return ::access(format.c_str(), F_OK) == 0; };
+    if (had_format && !has_format()) return std::pair(Result<T>(), false);
+    Result<T> result = call();
+    return std::pair(std::move(result), has_format());
+  };
+  auto [result, has_format] = co_await offload(env_, work_bytes, guarded);
+  has_format_ = has_format_ || has_format;
+  if (has_format || !had_format) co_return std::move(result);
+  co_return fail(Code::kUnavailable,
+                 "the store {:?} has disappeared; check that its disk is mounted", directory_);
+}
+
 Task<Result<void>> DirectoryStore::put(std::string name, Buffer bytes) {
   const StorePath partial = StorePath(directory_) / "partial" /
                             crypto::to_hex(crypto::view(env_.secret_key()).substr(16));
-  return offload(env_, bytes.size(), [partial, object = StorePath(directory_) / name, bytes] {
+  return while_mounted<void>(bytes.size(), [partial, object = StorePath(directory_) / name, bytes] {
     auto written = write_store_object(partial, object, bytes.text());
     if (!written) ::unlink(partial.c_str());
     if (!written && written.error().is(Code::kNoSpace))
-      written.error().message += "; the store is full: make room, or run dogfs backup prune";
+      written.error().message += "; the store is full: free some space, or run dogfs backup prune";
     return written;
   });
 }
 
 Task<Result<Buffer>> DirectoryStore::get(std::string name, backup::ObjectRange range) {
-  return offload(env_, range.length, [object = StorePath(directory_) / name, range] {
+  return while_mounted<Buffer>(range.length, [object = StorePath(directory_) / name, range] {
     return read_store_object(object, range);
   });
 }
 
 Task<Result<std::vector<backup::StoredObject>>> DirectoryStore::list(std::string folder) {
-  return offload(env_, 0,
-                 [path = StorePath(directory_) / folder] { return list_store_folder(path); });
+  return while_mounted<std::vector<backup::StoredObject>>(
+      0, [path = StorePath(directory_) / folder] { return list_store_folder(path); });
 }
 
 Task<Result<void>> DirectoryStore::remove(std::string name) {
-  return offload(env_, 0, [object = StorePath(directory_) / name]() -> Result<void> {
+  return while_mounted<void>(0, [object = StorePath(directory_) / name]() -> Result<void> {
     if (::unlink(object.c_str()) == 0) return sync_store_folder(object.parent_path());
     return errno == ENOENT ? Result<void>() : fail_errno(errno, object.native());
   });

@@ -1,6 +1,9 @@
 #pragma once
 // DirectoryStore: a Store in a local directory, which the first put makes if its parent exists. An
 // object is written in the folder `partial`, synced and renamed. Calls run on the compute pool.
+//
+// A disk may be unmounted during a run. So once the object `format` has been seen, every call fails
+// with kUnavailable while that object is gone.
 
 #include <string>
 #include <vector>
@@ -20,8 +23,12 @@ class DirectoryStore final : public backup::Store {
   Task<Result<void>> remove(std::string name) override;
 
  private:
+  template <class T, class Call>
+  Task<Result<T>> while_mounted(size_t work_bytes, Call call);
+
   Env& env_;
   const std::string directory_;
+  bool has_format_ = false;
 };
 
 }  // namespace dogfs::tool

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -11,14 +12,12 @@
 #include "core/base/words.h"
 #include "net/limits/cores.h"
 #include "net/runtime.h"
-#include "net/tls/tls_context.h"
 #include "nodes/backup/store/s3_store.h"
 #include "tools/dogfs/cli/exit_code.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/gateway/backup/directory_store.h"
 #include "tools/gateway/backup/local_io.h"
-#include "tools/gateway/remote_store.h"
 
 namespace dogfs::tool {
 namespace {
@@ -52,49 +51,52 @@ Task<> report_store_work(Output& output, Task<Result<void>> work) {
 }  // namespace
 
 void StoreRequest::add_options(Command& command) {
-  command
-      .option("--key-file", key_file, "File with the backup key (default: DOGFS_BACKUP_KEY_FILE)")
-      .option("--region", region, "Region of the S3 store (default: AWS_REGION, or us-east-1)")
-      .option("--ca-file", authorities,
-              "Certificates to trust (PEM), instead of those of the system");
+  command.option("--key-file", key_file,
+                 "File with the backup key (default: DOGFS_BACKUP_KEY_FILE)");
+  remote.add_options(command);
 }
 
 StoreSession::StoreSession(Env& env, Output& output)
-    : env_(env), output_(output), reported_(env.now()) {}
+    : env_(env), output_(output), remote_(env), reported_(env.now()) {}
 StoreSession::~StoreSession() = default;
 
 Result<void> StoreSession::open_bucket(const StoreRequest& request) {
-  TRY(remote, remote_store(request.address));
-  const std::string region =
-      option_or_variable(option_or_variable(request.region, std::getenv("AWS_REGION")),
-                         std::getenv("AWS_DEFAULT_REGION"));
-  if (!region.empty()) remote.endpoint.region = without_padding(region);
-  if (request.address.starts_with("https://")) {
-    tls_ = std::make_unique<net::TlsClient>(env_, remote.endpoint.address.host);
-    TRY_VOID(tls_->load(request.authorities));
-    remote.endpoint.secure = [this](Stream stream) { return tls_->secure(std::move(stream)); };
-  }
-  if (!remote.prefix.empty() && !remote.prefix.ends_with('/')) remote.prefix += '/';
-  store_ = std::make_unique<backup::S3Store>(
-      env_, backup::S3StoreOptions{remote.endpoint, remote.bucket, remote.prefix});
+  TRY(options, remote_.options_for(request.address, request.remote));
+  if (!options.prefix.empty() && !options.prefix.ends_with('/')) options.prefix += '/';
+  options.notice = [this](const std::string& text) { note(text); };
+  address_ =
+      fmt::format("{}/{}/{}", options.endpoint.address.to_string(), options.bucket, options.prefix);
+  auto store = std::make_unique<backup::S3Store>(env_, std::move(options));
+  bucket_ = store.get();
+  store_ = std::move(store);
   return {};
+}
+
+void StoreSession::open_directory(const std::string& path) {
+  std::error_code ignored;
+  address_ = std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
+  if (address_.ends_with('/')) address_.pop_back();
+  store_ = std::make_unique<DirectoryStore>(env_, path);
+}
+
+void StoreSession::note(const std::string& text) {
+  output_.object({{"note", text}});
+  output_.note(text);
 }
 
 Result<std::unique_ptr<StoreSession>> StoreSession::open(Env& env, Output& output,
                                                          const StoreRequest& request) {
   auto session = std::make_unique<StoreSession>(env, output);
   const std::string& address = request.address;
-  if (address.starts_with("http://") || address.starts_with("https://"))
+  if (address.starts_with("http://") || address.starts_with("https://") ||
+      address.starts_with("s3://"))
     TRY_VOID(session->open_bucket(request));
   else if (address.empty() || address.find(':') < address.find('/'))
     return fail(Code::kInvalid, "{:?} is no store; write {}", address, kStoreHelp);
   else
-    session->store_ = std::make_unique<DirectoryStore>(env, address);
+    session->open_directory(address);
   TRY(key, read_backup_key(request));
-  const auto notice = [&output](const std::string& text) {
-    output.object({{"note", text}});
-    output.note(text);
-  };
+  const auto notice = [self = session.get()](const std::string& text) { self->note(text); };
   session->repository_.emplace(env, *session->store_, backup::RepositoryOptions{key, notice});
   return session;
 }
@@ -117,17 +119,9 @@ backup::Observer StoreSession::observer() {
           .fails = [this](const Error& error) { output_.error(error); }};
 }
 
-Result<void> StoreSession::explained(Result<void> outcome) const {
-  if (outcome || !outcome.error().is(Code::kUnavailable) || !tls_ || tls_->failure().empty())
-    return outcome;
-  return fail(Code::kUnavailable,
-              "{} (TLS: {}; for a private certificate authority, give --ca-file)",
-              outcome.error().message, tls_->failure());
-}
-
 Task<Result<void>> with_store(Env& env, Output& output, StoreRequest request, StoreWork work) {
   CO_TRY(session, StoreSession::open(env, output, request));
-  co_return session->explained(co_await work(*session));
+  co_return co_await work(*session);
 }
 
 void run_with_store(Output& output, const StoreRequest& request, const StoreWork& work) {

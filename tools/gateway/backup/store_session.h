@@ -11,9 +11,10 @@
 #include "nodes/backup/store/repository.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/progress.h"
+#include "tools/gateway/remote/remote_store.h"
 
-namespace dogfs::net {
-class TlsClient;
+namespace dogfs::backup {
+class S3Store;
 }
 
 namespace dogfs::tool {
@@ -21,15 +22,14 @@ namespace dogfs::tool {
 struct StoreRequest {
   std::string address;
   std::string key_file;
-  std::string region;
-  std::string authorities;
+  RemoteFlags remote;
 
-  // All but the address.
+  // Adds the options for all members but the address.
   void add_options(Command& command);
 };
 
 inline constexpr const char* kStoreHelp =
-    "http[s]://HOST[:PORT]/BUCKET[/PREFIX], or a local directory";
+    "http[s]://HOST[:PORT]/BUCKET[/PREFIX], s3://BUCKET[/PREFIX], or a local directory";
 
 class StoreSession {
  public:
@@ -41,16 +41,22 @@ class StoreSession {
 
   backup::Repository& repository() { return *repository_; }
   backup::Observer observer();
-  // Adds the reason of a failed TLS handshake.
-  Result<void> explained(Result<void> outcome) const;
+  // Null for a local directory.
+  backup::S3Store* bucket() { return bucket_; }
+  // "HOST:PORT/BUCKET/PREFIX" or an absolute path, however the user has spelled the store.
+  const std::string& address() const { return address_; }
 
  private:
   Result<void> open_bucket(const StoreRequest& request);
+  void open_directory(const std::string& path);
+  void note(const std::string& text);
   void advance(uint64_t bytes);
 
   Env& env_;
   Output& output_;
-  std::unique_ptr<net::TlsClient> tls_;
+  RemoteStore remote_;
+  std::string address_;
+  backup::S3Store* bucket_ = nullptr;
   std::unique_ptr<backup::Store> store_;
   std::optional<backup::Repository> repository_;
   std::optional<Progress> bar_;
