@@ -1,6 +1,6 @@
 #pragma once
-// Crew: bounds the work that one walk of a tree does at a time, and collects its failures. A file
-// that fails is named and the walk goes on; stop() ends the walk. Owned by the walk; one thread.
+// Crew: limits the concurrent jobs of one tree walk, and counts their failures. A file that fails
+// is reported and the walk continues; stop() ends the walk. Owned by the walk; one thread.
 
 #include <cstdint>
 #include <functional>
@@ -14,7 +14,7 @@
 
 namespace dogfs::backup {
 
-// Hears how a command proceeds.
+// Callbacks for a command's progress: the total bytes, the bytes just finished, and each failure.
 struct Observer {
   std::function<void(uint64_t bytes)> expects = [](uint64_t) {};
   std::function<void(uint64_t bytes)> advances = [](uint64_t) {};
@@ -28,17 +28,20 @@ class Crew {
   // Runs `body`, and waits for the jobs that it starts.
   using Body = std::function<Task<Result<void>>(Nursery&)>;
   Task<Result<void>> together(Body body);
-  // Waits for room, and starts the job of a file with so many bytes.
+  // Starts the job for a file of this size, as soon as the memory budget allows.
   Task<> start_file(Nursery& children, uint64_t bytes, Task<> job);
-  // Starts the job of a directory, or runs it to its end if many are running.
+  // Starts a directory's job in the background, or awaits it if too many such jobs are running.
   Task<> start_directory(Nursery& children, Task<> job);
   // Repeats the attempt a few times while the cluster is unavailable.
   Task<Result<void>> patiently(std::function<Task<Result<void>>()> attempt);
+  // patiently() as a function object.
+  auto retry() { return std::bind_front(&Crew::patiently, this); }
 
   void note_failure(std::string_view path, const Error& error);
   uint64_t failures() const { return failures_; }
   Code first_failure() const { return first_failure_; }
   void stop(const Error& error);
+  // The first error that was passed to stop().
   const Result<void>& state() const { return state_; }
 
  private:

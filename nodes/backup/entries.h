@@ -1,6 +1,6 @@
 #pragma once
-// The entries of one directory, in the order of rank_of(): as a backup has them, and as a cluster
-// has them. Both readers hold one page. One call at a time.
+// SavedEntries reads one directory's entries from a backup, sorted by rank_of(). It holds one page
+// in memory; one call at a time. The functions below classify the paths of a backup.
 
 #include <string>
 #include <string_view>
@@ -16,7 +16,7 @@ class SavedEntries {
  public:
   SavedEntries(Repository& repository, std::vector<BlobId> blobs)
       : repository_(repository), blobs_(std::move(blobs)) {}
-  // Null at the end.
+  // The next record, or null at the end. After an error, the next call skips the unreadable blob.
   Task<Result<const Record*>> peek();
   Record take();
 
@@ -27,29 +27,18 @@ class SavedEntries {
   std::vector<Record> page_;  // the next record is last
 };
 
-class LiveEntries {
- public:
-  enum class From : uint8_t { kStart, kHistory };
-  LiveEntries(nodes::Client& client, Crew& crew, std::string path, From from = From::kStart);
-  // Null at the end. kNotFound: there is no such directory.
-  Task<Result<const metadata::ImageFound*>> peek();
-  metadata::ImageFound take();
+// The names in an absolute path of any depth and length, as a backup may hold it. kInvalid.
+Result<std::vector<std::string>> saved_names(std::string_view path);
 
- private:
-  Task<Result<void>> fetch();
-  Task<Result<void>> complete(metadata::ImageFound& entry);
-
-  nodes::Client& client_;
-  Crew& crew_;
-  metadata::ListQuery query_;
-  bool more_ = true;
-  std::vector<metadata::ImageFound> page_;  // the next entry is last
-};
-
-Task<Result<metadata::ImageFound>> live_entry(nodes::Client& client, std::string path,
-                                              uint64_t sequence = 0);
-
-// The trash, the packs, multipart uploads and the list of root keys belong to one cluster.
+// True for paths that are never saved or restored: the trash, the cluster's packs, multipart
+// uploads and the list of root keys.
 bool stays_with_cluster(std::string_view path);
+
+// The directory of the store, if the path has the form of a store's object; otherwise empty.
+std::string store_directory_of(std::string_view path);
+// Whether the path names an object of the store in the directory `store_path`, which may be empty.
+inline bool is_store_object(std::string_view store_path, std::string_view path) {
+  return !store_path.empty() && store_directory_of(path) == store_path;
+}
 
 }  // namespace dogfs::backup

@@ -1,6 +1,8 @@
 #include "nodes/backup/file_saver.h"
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "nodes/client/open_file.h"
@@ -16,17 +18,15 @@ constexpr uint64_t kSmallChunksMax = 1024;
 // Cuts at multiples of the chunk size within the file, so a filled hole moves no later cut.
 class ChunkSink final : public nodes::ByteSink {
  public:
-  ChunkSink(const FileSaver& saver, Record& record)
-      : saver_(saver),
-        blobs_(record.blobs),
-        size_(saver.chunk_bytes *
-              (record.image.length / saver.chunk_bytes > kSmallChunksMax ? 8 : 1)) {}
+  using Consumer = std::function<Task<Result<void>>(Buffer)>;
+  ChunkSink(uint64_t chunk_bytes, const metadata::EntryImage& image, Consumer consume)
+      : consume_(std::move(consume)),
+        size_(chunk_bytes * (image.length / chunk_bytes > kSmallChunksMax ? 8 : 1)) {}
 
   void seek(uint64_t offset) { offset_ = offset; }
   uint64_t taken() const { return taken_; }
 
   Task<Result<void>> write(Buffer bytes) override {
-    saver_.observer.advances(bytes.size());
     taken_ += bytes.size();
     while (!bytes.empty()) {
       if (std::exchange(chunk_, offset_ / size_) != offset_ / size_) CO_TRY_VOID(co_await flush());
@@ -40,15 +40,11 @@ class ChunkSink final : public nodes::ByteSink {
 
   Task<Result<void>> flush() {
     if (pieces_.empty()) co_return Result<void>();
-    Buffer chunk = Buffer::join(std::exchange(pieces_, {}));
-    CO_TRY(id, co_await saver_.packs.add(BlobKind::kData, std::move(chunk)));
-    blobs_.push_back(id);
-    co_return Result<void>();
+    co_return co_await consume_(Buffer::join(std::exchange(pieces_, {})));
   }
 
  private:
-  const FileSaver& saver_;
-  std::vector<BlobId>& blobs_;
+  const Consumer consume_;
   const uint64_t size_;
   uint64_t offset_ = 0;
   uint64_t chunk_ = 0;
@@ -103,22 +99,56 @@ Task<Result<void>> read_around_holes(nodes::Client& client, metadata::FileHandle
   co_return Result<void>();
 }
 
+Task<Result<void>> read_into_chunks(nodes::Client& client, metadata::FileHandle file,
+                                    metadata::EntryImage image, ChunkSink& sink) {
+  if (image.customer_segments.empty())
+    CO_TRY_VOID(co_await read_around_holes(client, file, image, sink));
+  else
+    CO_TRY_VOID(co_await read_as_stored(client, file, sink));
+  if (sink.taken() != image.data_bytes())
+    co_return fail(Code::kCorrupt, "the cluster gave {} of its {} bytes", sink.taken(),
+                   image.data_bytes());
+  co_return co_await sink.flush();
+}
+
+Task<Result<void>> save_chunk(FileSaver saver, Record& record, Buffer chunk) {
+  saver.observer.advances(chunk.size());
+  CO_TRY(id, co_await saver.packs.add(BlobKind::kData, std::move(chunk)));
+  record.blobs.push_back(id);
+  co_return Result<void>();
+}
+
+Task<Result<void>> expect_saved_chunk(bool is_equal) {
+  if (!is_equal) co_return fail(Code::kPrecondition, "the file has other bytes than the backup");
+  co_return Result<void>();
+}
+
 }  // namespace
 
 Task<Result<void>> FileSaver::save(metadata::ImageFound file, Record& record) const {
   record.blobs.clear();
   CO_TRY(holes, co_await holes_of(client, file));
   record.image.holes = std::move(holes);
-  ChunkSink sink(*this, record);
-  if (record.image.customer_segments.empty())
-    CO_TRY_VOID(co_await read_around_holes(client, file.file, record.image, sink));
-  else
-    CO_TRY_VOID(co_await read_as_stored(client, file.file, sink));
-  if (sink.taken() != record.image.data_bytes())
-    co_return fail(Code::kCorrupt, "the cluster gave {} of its {} bytes", sink.taken(),
-                   record.image.data_bytes());
+  ChunkSink sink(chunk_bytes, record.image,
+                 [&](Buffer chunk) { return save_chunk(*this, record, std::move(chunk)); });
+  CO_TRY_VOID(co_await read_into_chunks(client, file.file, record.image, sink));
   for (const metadata::FileRange& hole : record.image.holes) observer.advances(hole.length);
-  co_return co_await sink.flush();
+  co_return Result<void>();
+}
+
+Task<Result<void>> check_saved_bytes(Repository& repository, nodes::Client& client,
+                                     metadata::ImageFound file, Record record) {
+  if (record.image.type != metadata::FileType::kRegular) co_return Result<void>();
+  CO_TRY(holes, co_await holes_of(client, file));
+  if (holes != record.image.holes)
+    co_return fail(Code::kPrecondition, "the file has other holes than the backup");
+  if (record.image.data_bytes() == 0) co_return Result<void>();
+  auto next = record.blobs.begin();
+  ChunkSink sink(repository.options().chunk_bytes, record.image, [&](Buffer chunk) {
+    return expect_saved_chunk(next != record.blobs.end() &&
+                              *next++ == repository.sealer().id_of(chunk.text()));
+  });
+  co_return co_await read_into_chunks(client, file.file, record.image, sink);
 }
 
 }  // namespace dogfs::backup

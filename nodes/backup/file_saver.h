@@ -18,4 +18,8 @@ struct FileSaver {
   Task<Result<void>> save(metadata::ImageFound file, Record& record) const;
 };
 
+// Reads a file of the record's length. kPrecondition: its holes or chunks differ from the record's.
+Task<Result<void>> check_saved_bytes(Repository& repository, nodes::Client& client,
+                                     metadata::ImageFound file, Record record);
+
 }  // namespace dogfs::backup

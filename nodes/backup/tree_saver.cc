@@ -7,7 +7,9 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
+#include "nodes/client/procedures/deep_directories.h"
 #include "nodes/client/procedures/paths.h"
+#include "nodes/client/procedures/restoring/live_entries.h"
 
 namespace dogfs::backup {
 namespace {
@@ -30,7 +32,14 @@ Task<Result<Record>> previous_record(SavedEntries& saved, metadata::ImageFound e
   }
 }
 
-Result<void> check_restorable(const std::string& path) {
+Result<void> check_savable(const std::string& path, const metadata::ImageFound& entry) {
+  if (procedures::exceeds_path_limits(path)) {
+    // Mutant M6720: entries beyond the path limits make every backup incomplete.
+    if (entry.file.file && !entry.partial && !MUTANT("M6720")) return {};
+    return fail(Code::kUnsupported,
+                "the path is too long for these metadata servers; upgrade them, or move a "
+                "directory of the path up");
+  }
   TRY(names, metadata::parse_path(path));
   if (names.size() != 2 || names[1] != metadata::kOldVersions) return {};
   return fail(Code::kUnavailable, "the bucket's versions are still being upgraded");
@@ -40,18 +49,51 @@ Result<void> check_restorable(const std::string& path) {
 
 struct TreeSaver::Directory {
   std::string path;
-  LiveEntries live;
+  procedures::LiveEntries live;
   SavedEntries previous;
-  std::deque<Record> batch;  // a record without a name has failed
+  std::deque<Record> batch;      // a record without a name has failed
+  std::string other_store = {};  // the last directory that look_for_own_store() has ruled out
 };
 
-Task<Result<void>> TreeSaver::save(std::vector<BlobId> previous) {
-  CO_TRY(root, co_await live_entry(files_.client, manifest_.path));
+Task<Result<void>> TreeSaver::save_root_and_parents() {
+  CO_TRY(root, co_await procedures::live_entry(files_.client, manifest_.path));
   CO_TRY(inherited, co_await files_.client.attributes(manifest_.path));
   manifest_.root.image = std::move(root.image);
   if (!inherited.encryption_key.empty())
     manifest_.root.image.layout.encryption_key = inherited.encryption_key;
-  co_await save_directory(manifest_.path, std::move(previous), manifest_.root);
+  manifest_.parents.clear();
+  // Mutant M6721: a manifest lacks the directories above its path.
+  for (std::string path = manifest_.path; path != "/" && !MUTANT("M6721");) {
+    path = procedures::parent_path(path);
+    CO_TRY(parent, co_await procedures::live_entry(files_.client, path));
+    manifest_.parents.push_back(std::move(parent.image));
+  }
+  std::ranges::reverse(manifest_.parents);
+  co_return Result<void>();
+}
+
+// Only the store itself holds the lock of this run. A copy of the store is saved like other files.
+Task<Result<void>> TreeSaver::look_for_own_store(std::string directory) {
+  const std::string lock = procedures::path_below(directory, lock_name_);
+  if (procedures::exceeds_path_limits(lock)) co_return Result<void>();
+  const auto found = co_await procedures::live_entry(files_.client, lock);
+  if (!found && !found.error().is(Code::kNotFound)) co_return fail(found.error());
+  if (found) manifest_.store_path = std::move(directory);
+  co_return Result<void>();
+}
+
+Task<Result<bool>> TreeSaver::is_in_own_store(Directory& directory, std::string path) {
+  const std::string store = store_directory_of(path);
+  if (store.empty() || store == directory.other_store) co_return false;
+  if (manifest_.store_path.empty())
+    CO_TRY_VOID(co_await crew_.patiently([&] { return look_for_own_store(store); }));
+  if (store != manifest_.store_path) directory.other_store = store;
+  co_return store == manifest_.store_path;
+}
+
+Task<Result<void>> TreeSaver::save(std::vector<BlobId> previous) {
+  CO_TRY_VOID(co_await crew_.patiently([this] { return save_root_and_parents(); }));
+  co_await save_directory(manifest_.path, {}, std::move(previous), manifest_.root);
   manifest_.unreadable = crew_.failures();
   co_return crew_.state();
 }
@@ -61,8 +103,13 @@ void TreeSaver::leave_out(const std::string& path, const Error& error, Record& r
   record.name.clear();
 }
 
-Task<> TreeSaver::save_directory(std::string path, std::vector<BlobId> previous, Record& record) {
-  Directory directory{path, {files_.client, crew_, path}, {repository_, std::move(previous)}, {}};
+Task<> TreeSaver::save_directory(std::string path, InodeId id, std::vector<BlobId> previous,
+                                 Record& record) {
+  Directory directory{
+      path,
+      {files_.client, crew_.retry(), path, procedures::LiveEntries::From::kStart, id},
+      {repository_, std::move(previous)},
+      {}};
   if (const auto saved = co_await save_entries(directory, record); !saved)
     crew_.stop(saved.error());
 }
@@ -112,15 +159,19 @@ Task<Result<void>> TreeSaver::start_batch(Nursery& children, Directory& director
     metadata::ImageFound entry = directory.live.take();
     const std::string path = procedures::path_below(directory.path, entry.name);
     if (stays_with_cluster(path)) continue;
+    if (!entry.image.is_directory) {
+      CO_TRY(is_own_object, co_await is_in_own_store(directory, path));
+      if (is_own_object) continue;
+    }
     CO_TRY(previous, co_await previous_record(directory.previous, entry));
     directory.batch.push_back({entry.name, entry.sequence, entry.dormant, entry.image,
                                entry.contents, entry.more_names > 0 ? entry.file.file.value : 0});
     Record& record = directory.batch.back();
-    if (const auto restorable = check_restorable(path); !restorable) {
-      leave_out(path, restorable.error(), record);
+    if (const auto savable = check_savable(path, entry); !savable) {
+      leave_out(path, savable.error(), record);
     } else if (entry.image.is_directory) {
-      co_await crew_.start_directory(children,
-                                     save_directory(path, std::move(previous.blobs), record));
+      co_await crew_.start_directory(
+          children, save_directory(path, entry.file.file, std::move(previous.blobs), record));
     } else if (can_reuse(previous, entry)) {
       record.blobs = std::move(previous.blobs);
       record.image.holes = std::move(previous.image.holes);

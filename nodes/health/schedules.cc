@@ -9,6 +9,7 @@
 #include "core/base/words.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/client.h"
+#include "nodes/client/procedures/snapshots/schedules.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -41,15 +42,20 @@ std::vector<Finding> schedule_findings(const ClusterStatus& status) {
   std::vector<Finding> out;
   for (const metadata::Schedule& schedule : status.schedules) {
     if (!is_overdue(schedule, status.schedules_at)) continue;
-    std::string what = fmt::format(
-        "the {} of {} is due every {}, and has not succeeded for {}", schedule_kind_name(schedule),
-        metadata::shown(schedule.name), seconds_in_words(schedule.every_seconds),
-        seconds_in_words(seconds_without_success(schedule, status.schedules_at)));
+    const char* job = schedule.name.starts_with(procedures::kStandbyScheduleName)
+                          ? "mirror"
+                          : schedule_kind_name(schedule);
+    std::string what =
+        fmt::format("the {} of {} is due every {}, and has not succeeded for {}", job,
+                    metadata::shown(schedule.name), seconds_in_words(schedule.every_seconds),
+                    seconds_in_words(seconds_without_success(schedule, status.schedules_at)));
     if (!schedule.failure.empty()) what += ": " + schedule.failure;
     if (is_of_backup(schedule))
-      out.push_back({"BACKUP_OVERDUE", false, std::move(what),
-                     "check the timer or job that runs the backup. If it is no longer wanted: "
-                     "dogfs snapshot schedule --remove-backup NAME"});
+      out.push_back(
+          {"BACKUP_OVERDUE", false, std::move(what),
+           fmt::format("check the timer or job that runs the {}. If it is no longer wanted: "
+                       "dogfs snapshot schedule --remove-backup NAME",
+                       job)});
     else
       out.push_back({"SNAPSHOT_OVERDUE", false, std::move(what),
                      "remove the cause; the leader keeps trying. If the schedule is no longer "

@@ -1,7 +1,9 @@
 #include "nodes/backup/restore/cluster_restore.h"
 
-#include <algorithm>
 #include <set>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -9,42 +11,36 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
+#include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
-#include "core/namespace/api/users_directory.h"
-#include "core/placement/placement.h"
+#include "core/namespace/api/reserved_names.h"
 #include "nodes/backup/entries.h"
 #include "nodes/backup/restore/entry_writer.h"
+#include "nodes/backup/restore/restored_users.h"
 #include "nodes/backup/restore/wanted_images.h"
 #include "nodes/client/procedures/paths.h"
+#include "nodes/client/procedures/restoring/restore_target.h"
 
 namespace dogfs::backup {
 namespace {
 
 using metadata::RestoreMode;
+using procedures::DeepPaths;
+using procedures::holds_users;
 
 // Each pass walks backup and target together. Nothing is removed before all is written, so a file
 // that was renamed still has its bytes in the cluster.
 enum class RestorePass : uint8_t { kCompare, kWrite, kFinish };
 
-// What a directory of the target means for the entries in it.
-struct Surroundings {
+// The facts about a directory of the target that its entries depend on.
+struct EnclosingDirectory {
   std::string path;
   placement::Policy policy;
   RestoreMode mode = RestoreMode::kAsPut;
   bool keeps_versions = false;
-  std::string dormant_path;  // of the highest dormant directory on the way; empty: there is none
+  std::string dormant_path;  // of the highest dormant directory of the path; empty: there is none
   bool is_leaving = false;   // the backup has no such directory
   bool keeps_own_object = false;
-};
-
-// One name, of which the backup or the target may have nothing.
-struct Pairing {
-  std::string path;
-  std::optional<Record> saved;
-  std::optional<metadata::ImageFound> present;
-
-  bool saves_directory() const { return saved && saved->image.is_directory; }
-  bool has_directory() const { return present && present->image.is_directory; }
 };
 
 bool is_versioned(const metadata::EntryImage& image) {
@@ -55,56 +51,41 @@ bool is_bucket_path(std::string_view path) {
   return path.size() > 1 && path.rfind('/') == 0 && metadata::may_be_bucket(path.substr(1));
 }
 
-bool holds_users(std::string_view path) {
-  const std::string_view top = path.substr(0, path.find('/', 1));
-  return top == metadata::kUsersDirectory || top == metadata::kDisabledUsersFile;
-}
-
 class ClusterRestore {
  public:
   ClusterRestore(Repository& repository, nodes::Client& client, const Selection& selection,
                  const RestoreOptions& options)
-      : repository_(repository),
-        client_(client),
-        selection_(selection),
-        options_(options),
-        to_(options.to.empty() ? selection.path : options.to),
-        crew_(repository.env(), options.observer),
-        writer_(repository, client, crew_, options.observer) {}
+      : repository_(repository), client_(client), selection_(selection), options_(options) {}
 
   Task<Result<Restored>> run() {
-    CO_TRY(status, co_await client_.cluster_status());
-    if (status.settings.cluster_version < metadata::kSnapshotsVersion)
-      co_return fail(Code::kUnsupported,
-                     "a restore needs cluster version {}; run: dogfs admin upgrade",
-                     metadata::kSnapshotsVersion);
-    if (options_.mirror && !selection_.manifest.is_complete())
-      co_return fail(Code::kPrecondition,
-                     "backup {} is incomplete, and a mirror would remove the files that it lacks",
-                     selection_.manifest.number);
-    status_ = std::move(status);
+    CO_TRY_VOID(co_await crew_.patiently([this] { return inspect_target(); }));
+    if (options_.dry_run) CO_TRY_VOID(co_await make_parents());
     CO_TRY_VOID(co_await walk(RestorePass::kCompare));
-    if (options_.dry_run) co_return with_failures(plan_);
+    if (options_.dry_run) co_return result(plan_);
+    CO_TRY_VOID(co_await crew_.patiently([this] { return save_target(); }));
     options_.observer.expects(plan_.bytes);
+    CO_TRY_VOID(co_await make_parents());
     CO_TRY_VOID(co_await walk(RestorePass::kWrite));
     may_remove_ = crew_.failures() == 0;
     CO_TRY_VOID(co_await walk(RestorePass::kFinish));
-    co_return with_failures(writer_.counts);
+    co_return result(writer_.counts);
   }
 
  private:
-  Restored with_failures(Restored counts) const {
+  Restored result(Restored counts) const {
+    counts.locked = locked_;
+    counts.unreadable_keys = keeps_all_users() ? 0 : users_.unreadable_keys();
     counts.failed = crew_.failures();
     counts.first_failure = crew_.first_failure();
     return counts;
   }
 
-  void tell_once(const std::string& text) {
-    if (told_.insert(text).second) repository_.options().notice(text);
+  void note_once(const std::string& text) {
+    if (notes_.insert(text).second) options_.report.note(text);
   }
 
-  // Other files would meet a lost or full cluster, too.
-  void judge(const std::string& path, const Result<void>& outcome) {
+  // Stops at an error that other files would meet, too, such as a lost or full cluster.
+  void handle(const std::string& path, const Result<void>& outcome) {
     if (outcome) return;
     const Error& error = outcome.error();
     if (is_transient(error) || error.is(Code::kNoSpace) || error.is(Code::kUnsupported) ||
@@ -114,292 +95,396 @@ class ClusterRestore {
       crew_.note_failure(path, error);
   }
 
-  Task<Result<void>> look_up(Pairing& pairing) {
-    auto found = co_await live_entry(client_, pairing.path);
-    if (!found && !found.error().is(Code::kNotFound)) co_return fail(found.error());
-    pairing.present = found ? std::optional(*std::move(found)) : std::nullopt;
+  bool is_same_cluster() const {
+    return wanted_.cluster.settings.cluster == selection_.manifest.cluster;
+  }
+
+  // A removed key or a disabled user was a decision, like a deleted policy.
+  bool keeps_all_users() const {
+    return is_same_cluster() && to_ == "/" && !wanted_.rules.settings;
+  }
+
+  Task<Result<void>> inspect_target() {
+    CO_TRY(status, co_await client_.cluster_status());
+    if (status.settings.cluster_version < metadata::kSnapshotsVersion)
+      co_return fail(Code::kUnsupported,
+                     "a restore needs cluster version {}; run: dogfs admin upgrade",
+                     metadata::kSnapshotsVersion);
+    if (options_.mirror && !selection_.manifest.is_complete())
+      co_return fail(Code::kPrecondition,
+                     "backup {} is incomplete, and a mirror would remove the files that it lacks",
+                     selection_.manifest.number);
+    wanted_.cluster = std::move(status);
+    if (to_ == "/" || holds_users(to_)) CO_TRY_VOID(co_await users_.find_caller());
+    wanted_.is_new_cluster = to_ == "/" && !is_same_cluster();
+    for (procedures::LiveEntries root(client_, {}, "/"); wanted_.is_new_cluster;) {
+      CO_TRY(entry, co_await root.peek());
+      if (entry == nullptr) break;
+      wanted_.is_new_cluster = metadata::is_bookkeeping('/' + root.take().name);
+    }
+    co_return co_await plan_parents();
+  }
+
+  // Where a backup lacks its parents, a directory that still exists is trusted to protect as
+  // before.
+  Task<Result<void>> plan_parents() {
+    bool is_private = selection_.lacks_parents() && (wanted_.rules.in_place() || !options_.mirror);
+    if (is_private && wanted_.rules.in_place()) {
+      const std::string parent = procedures::parent_path(selection_.manifest.path);
+      CO_TRY(found, co_await procedures::live_entry_if_any(client_, parent));
+      is_private = !found;
+    }
+    if (is_private) note_once(std::string(kUnknownParentsNote));
+    CO_TRY(parents, co_await procedures::plan_parents(client_, wanted_.rules, options_.report,
+                                                      selection_.parents(is_private), top_.image));
+    parents_ = std::move(parents);
     co_return Result<void>();
   }
 
-  // A missing directory above the target gets its saved settings, if the backup has them.
-  Task<Result<Surroundings>> surroundings_of_target() {
-    CO_TRY(names, metadata::parse_path(to_));
-    Surroundings around{.path = "/", .policy = status_.settings.policy};
-    for (size_t i = 0; i + 1 < names.size(); ++i) {
-      Pairing above{procedures::path_below(around.path, names[i]), {}, {}};
-      CO_TRY_VOID(co_await crew_.patiently([&] { return look_up(above); }));
-      if (above.present && !above.has_directory())
-        co_return fail(Code::kPrecondition, "{:?} is not a directory", above.path);
-      if (!above.present) {
-        const size_t height = names.size() - i;
-        above.saved = {.image = {.is_directory = true, .modified = selection_.manifest.taken}};
-        if (to_ == selection_.path && height <= selection_.way.size())
-          above.saved = selection_.way[selection_.way.size() - height];
-        adapt(around, above);
-        if (pass_ == RestorePass::kWrite)
-          CO_TRY_VOID(
-              co_await writer_.take_step({.path = above.path, .image = above.saved->image}));
-      }
-      around = inside(around, above);
+  Task<Result<void>> make_parents() {
+    for (auto& [path, image, is_missing] : parents_) {
+      if (!is_missing) continue;
+      wanted_.fit_policy(image);
+      if (!options_.dry_run)
+        CO_TRY_VOID(co_await writer_.take_step({.path = path, .image = image}));
+      options_.report.compare(path, {nullptr, &image, &image});
     }
-    around.is_leaving = false;
-    if (options_.mirror) around.mode = RestoreMode::kMirror;
-    co_return around;
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> save_target() {
+    // Mutant M6714: a restore cannot be undone.
+    if (!options_.saves_target || !has_changes_ || MUTANT("M6714")) co_return Result<void>();
+    CO_TRY(found, co_await procedures::live_entry_if_any(client_, to_));
+    if (!found) co_return Result<void>();
+    const std::string directory = found->image.is_directory ? to_ : procedures::parent_path(to_);
+    CO_TRY(saved, co_await procedures::save_target(client_, directory,
+                                                   options_.mirror && !loses_others_files_));
+    options_.report.saved(saved);
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> read_present(RecordPair& pair, std::string path) {
+    CO_TRY(found, co_await procedures::live_entry_if_any(client_, path));
+    pair.present = std::move(found);
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> look_up(RecordPair& pair) {
+    return deep_.reach({pair.path}, [this, &pair](const DeepPaths::Paths& paths) {
+      return crew_.patiently([&] { return read_present(pair, paths[0]); });
+    });
   }
 
   Task<Result<void>> walk(RestorePass pass) {
     pass_ = pass;
-    CO_TRY(around, co_await surroundings_of_target());
-    Pairing top{to_, selection_.way.back(), {}};
-    CO_TRY_VOID(co_await crew_.patiently([&] { return look_up(top); }));
-    if (top.has_directory() && !top.saves_directory())
-      co_return fail(Code::kExists, "{:?} is a directory; give --to the path of the file", to_);
+    EnclosingDirectory around{.policy = wanted_.cluster.settings.policy};
+    for (const procedures::TargetParent& parent : parents_)
+      around = inside(around, {parent.path, Record{.image = parent.image}}, parent.image);
+    if (options_.mirror) around.mode = RestoreMode::kMirror;
+    RecordPair top{to_, top_};
+    CO_TRY_VOID(co_await look_up(top));
+    if (top.has_directory() && top.saves_file())
+      co_return fail(Code::kExists,
+                     "{:?} is a directory; end --to with a slash, or give it the path of the file",
+                     to_);
     co_return co_await crew_.together(
         [&](Nursery& children) { return dispatch(children, around, top); });
   }
 
-  static Surroundings inside(Surroundings around, const Pairing& directory) {
+  static EnclosingDirectory inside(EnclosingDirectory around, const RecordPair& directory,
+                                   const metadata::EntryImage& image) {
     around.path = directory.path;
-    const metadata::EntryImage& image =
-        directory.saves_directory() ? directory.saved->image : directory.present->image;
     around.policy = image.layout.policy.value_or(around.policy);
     around.is_leaving = !directory.saves_directory();
     around.keeps_own_object = around.is_leaving && directory.saved;
-    if (is_bucket_path(around.path))
+    if (is_bucket_path(around.path)) {
       around.keeps_versions =
           is_versioned(image) || (directory.present && is_versioned(directory.present->image));
+    }
     if (around.dormant_path.empty() &&
         (directory.saved ? directory.saved->dormant : directory.present->dormant))
       around.dormant_path = around.path;
     return around;
   }
 
-  // Turns the saved image into the image that the target should have.
-  void adapt(const Surroundings& around, Pairing& pairing) {
-    metadata::EntryImage& image = pairing.saved->image;
-    auto& policy = image.layout.policy;
-    if (policy && !image.is_directory && !around.policy.is_weaker_than(*policy)) policy.reset();
-    if (policy && !placement::check_fits(status_.map, *policy)) {
-      tell_once(
-          fmt::format("this cluster is too small for the storage policy {}; such entries get "
-                      "the policy of the directory above",
-                      policy->text()));
-      policy.reset();
-    }
-    // An exemption from encryption was not meant for another place.
-    if (to_ != selection_.path && !options_.mirror && image.layout.encryption_key == "")
-      image.layout.encryption_key.reset();
-    if (!image.is_directory) {
-      if (!around.keeps_versions) drop_version(image);
-      if (around.path == "/.users/keys") options_.adapt_key(*pairing.saved);
-    } else if (pairing.has_directory() && !options_.mirror) {
-      image = added_to(pairing.present->image, std::move(image));
-    } else if (pairing.has_directory() && pairing.path == to_) {
-      image = with_settings_of(pairing.present->image, std::move(image));
-    }
-  }
-
-  bool is_left_alone(const Surroundings& around, const std::string& path) const {
+  bool is_left_alone(const EnclosingDirectory& around, const std::string& path) const {
+    const std::string saved_path = wanted_.rules.saved_path(path);
+    if (is_store_object(selection_.manifest.store_path, saved_path) || path == "/.users/root")
+      return true;
     if (around.is_leaving)
       return around.keeps_own_object &&
              path == procedures::path_below(around.path, metadata::kOwnObject);
     if (stays_with_cluster(path)) return true;
-    if (to_ == selection_.path) return !options_.users && holds_users(path);
-    return holds_users(path) || (selection_.path == "/" && holds_users(path.substr(to_.size())));
+    if (wanted_.rules.in_place()) return !options_.users && holds_users(path);
+    return holds_users(path) || (selection_.path == "/" && holds_users(saved_path));
   }
 
-  Task<Result<void>> dispatch(Nursery& children, Surroundings around, Pairing pairing) {
-    if (!pairing.saved && (!options_.mirror || pass_ == RestorePass::kWrite))
-      co_return Result<void>();
-    if (!options_.mirror && is_bucket_path(pairing.path) && is_versioned(pairing.saved->image))
-      around.mode = RestoreMode::kAdd;
-    const bool lifts_quota =
-        pairing.saved && (pairing.path != to_ || pairing.saved->image.quota != metadata::Quota());
-    if (pairing.saved) adapt(around, pairing);
-    const bool saves_file = pairing.saved && !pairing.saves_directory();
-    const bool is_same = saves_file && is_as_saved(pairing);
-    if (pass_ == RestorePass::kCompare) compare(pairing, is_same);
-    if (pass_ == RestorePass::kWrite && saves_file)
-      co_await start_writing(children, around, std::move(pairing), is_same);
-    else if (pairing.saves_directory() || (pairing.has_directory() && options_.mirror))
-      co_await crew_.start_directory(children,
-                                     visit(std::move(around), std::move(pairing), lifts_quota));
-    else if (pass_ == RestorePass::kFinish && !pairing.saved)
-      co_await crew_.start_file(children, 0, remove(std::move(pairing)));
+  // A real restore reports a change in the pass that makes it, so a refused restore reports none.
+  bool reports(const RecordPair& pair) const {
+    return options_.dry_run || pass_ == (pair.saved ? RestorePass::kWrite : RestorePass::kFinish);
+  }
+
+  void report(const RecordPair& pair, const metadata::EntryImage* wanted) const {
+    if (reports(pair))
+      options_.report.compare(pair.path, {pair.present_image(), wanted, pair.saved_image()});
+  }
+
+  Task<Result<void>> dispatch(Nursery& children, EnclosingDirectory around, RecordPair pair) {
+    const bool is_serial = DeepPaths::is_below_anchor(pair.path);
+    const bool empties_directory =
+        pair.has_directory() && options_.mirror && pass_ != RestorePass::kWrite;
+    if (pair.saves_directory() || empties_directory) {
+      if (pass_ == RestorePass::kCompare && (pair.saves_file() || pair.has_file()))
+        count_difference(around, pair, false);
+      Task<> job = visit_directory(std::move(around), std::move(pair));
+      if (is_serial)
+        co_await std::move(job);
+      else
+        co_await crew_.start_directory(children, std::move(job));
+    } else if (pass_ != RestorePass::kFinish || !pair.saved) {
+      const uint64_t bytes = pair.saved ? pair.saved->image.data_bytes() : 0;
+      Task<> job = visit_file(std::move(around), std::move(pair));
+      if (is_serial)
+        co_await std::move(job);
+      else
+        co_await crew_.start_file(children, bytes, std::move(job));
+    }
     co_return Result<void>();
   }
 
-  bool is_original(const Pairing& file) const {
-    return status_.settings.cluster == selection_.manifest.cluster && file.saved &&
-           file.saved->has_bytes_of(*file.present);
-  }
-
-  bool is_as_saved(const Pairing& file) {
-    if (pass_ == RestorePass::kFinish || !file.present || file.has_directory()) return false;
-    const auto id_of = [](const metadata::EntryImage& image) {
-      return find_label(image.attributes.labels, metadata::LabelKind::kXattr,
-                        metadata::kVersionLabel);
-    };
-    if (!options_.mirror && file.saved->sequence != 0)
-      return id_of(file.saved->image) == id_of(file.present->image);
-    return (is_original(file) ||
-            file.present->fingerprint == writer_.fingerprint_of(*file.saved)) &&
-           look_alike(file.saved->image, file.present->image);
-  }
-
-  void compare(const Pairing& pairing, bool is_same) {
-    if (is_same) {
+  Task<> visit_file(EnclosingDirectory around, RecordPair pair) {
+    if (holds_users(pair.path)) {
+      users_.adapt_key(pair);
+      if (keeps_all_users() || users_.keeps(pair)) co_return report(pair, pair.present_image());
+    }
+    if (!pair.saved && is_locked(*pair.present)) co_return keep_locked(pair);
+    if (pass_ == RestorePass::kFinish) co_return co_await remove(std::move(pair));
+    if (pair.saved) wanted_.adapt_file(pair, around.policy, around.keeps_versions);
+    const bool has_bytes = co_await has_saved_bytes(around, pair);
+    const bool is_same = is_as_saved(pair, has_bytes);
+    if (!is_same && (!pair.saved || pair.saved->sequence == 0 || has_bytes))
+      report(pair, pair.saved_image());
+    if (pass_ == RestorePass::kWrite) {
+      const std::string path = pair.path;
+      handle(path, co_await writer_.write_file(plan_write(around, std::move(pair), has_bytes)));
+    } else if (is_same) {
       ++plan_.unchanged;
-      return;
+    } else {
+      count_difference(around, pair, has_bytes);
     }
-    if (pairing.saved && !pairing.saves_directory()) {
-      ++plan_.files;
-      plan_.bytes += pairing.saved->image.data_bytes();
-    }
-    needs_room_ = needs_room_ || plan_.files > 0 || !pairing.has_directory();
-    if (!pairing.present || pairing.has_directory()) return;
-    if (!pairing.saved) ++plan_.removed;
-    writer_.offer(*pairing.present);
+  }
+
+  // Whether the present file is the very file that was saved.
+  bool is_original(const RecordPair& file) const {
+    return is_same_cluster() && file.saved->has_bytes_of(*file.present);
+  }
+
+  Task<bool> has_saved_bytes(EnclosingDirectory around, RecordPair& pair) {
+    if (!pair.saved || !pair.has_file()) co_return false;
+    const Record& record = *pair.saved;
+    const PresentFile file(pair.path, *pair.present, around.keeps_versions);
+    if (options_.mirror && version_id_of(record.image) != version_id_of(pair.present->image))
+      co_return false;
+    if (is_original(pair) || file.fingerprint == files_.fingerprint_of(record))
+      co_return !file.has_links || files_.reserve(file, record);
+    if (!options_.mirror || (holds_users(pair.path) && !RestoredUsers::has_same_subject(pair)))
+      co_return false;
+    co_return co_await files_.compare(file, record);
+  }
+
+  bool is_as_saved(const RecordPair& file, bool has_bytes) const {
+    if (!options_.mirror && file.present && file.saved->sequence != 0)
+      return version_id_of(file.saved->image) == version_id_of(file.present->image);
+    return has_bytes && look_alike(file.saved->image, file.present->image);
+  }
+
+  // For a pair with a file on at least one side.
+  void count_difference(const EnclosingDirectory& around, const RecordPair& pair, bool has_bytes) {
+    has_changes_ = true;
+    needs_space_ = true;
+    if (pair.saves_file()) ++plan_.files;
+    if (pair.saves_file() && !has_bytes) plan_.bytes += pair.saved->image.data_bytes();
+    if (!pair.has_file()) return;
+    if (!pair.saved) ++plan_.removed;
+    const metadata::ImageFound& present = *pair.present;
+    offer(pair, around.keeps_versions);
     // The lifecycle rules of a standby add delete markers.
-    if (options_.mirror && !options_.force && pairing.present->fingerprint.empty() &&
-        !is_original(pairing) &&
-        !has_label(pairing.present->image.attributes.labels, metadata::kMarkerLabel))
+    if (!options_.mirror || has_bytes || !present.fingerprint.empty() ||
+        has_label(present.image.attributes.labels, metadata::kMarkerLabel) ||
+        (present.sequence != 0 && is_locked(present)))
+      return;
+    loses_others_files_ = true;
+    if (!options_.force)
       crew_.stop({Code::kPrecondition,
                   fmt::format("{:?} was not written by a restore, so this place may be in use, and "
                               "nothing was changed; --force replaces and removes such files",
-                              pairing.path)});
+                              pair.path)});
   }
 
-  // A file waits inside a directory that has its name, until that directory is removed.
-  Task<> start_writing(Nursery& children, Surroundings around, Pairing pairing, bool is_same) {
-    if (is_same && pairing.saved->link_group == 0) {
-      ++writer_.counts.unchanged;
-      co_return;
-    }
-    if (pairing.has_directory() && options_.mirror)
-      pairing.path = procedures::path_below(pairing.path, metadata::kOwnObject);
-    FileToWrite file{pairing.path, around.dormant_path.empty() ? pairing.path : around.dormant_path,
-                     *std::move(pairing.saved), around.mode};
-    if (is_same) file.present = pairing.present->file;
-    file.separates = file.record.link_group == 0 && file.record.sequence == 0 && pairing.present &&
-                     pairing.present->more_names > 0;
-    const uint64_t bytes = file.record.image.data_bytes();
-    co_await crew_.start_file(children, bytes, write(std::move(file)));
+  void offer(const RecordPair& pair, bool is_versioned) {
+    if (holds_users(pair.path) || DeepPaths::is_below_anchor(pair.path)) return;
+    if (options_.mirror || !pair.present->fingerprint.empty())
+      files_.offer({pair.path, *pair.present, is_versioned}, pair.present->image);
   }
 
-  Task<> write(FileToWrite file) {
-    const std::string path = file.path;
-    judge(path, co_await writer_.write_file(std::move(file)));
+  FileToWrite plan_write(const EnclosingDirectory& around, RecordPair pair, bool has_bytes) {
+    const bool is_same = is_as_saved(pair, has_bytes);
+    FileToWrite file{.path = pair.path, .mode = around.mode};
+    // A file waits inside a directory that has its name, until that directory is removed.
+    if (pair.has_directory() && options_.mirror)
+      file.path = procedures::path_below(pair.path, metadata::kOwnObject);
+    file.put_path = around.dormant_path.empty() ? file.path : around.dormant_path;
+    if (is_same) file.unchanged = pair.present->file;
+    if (has_bytes && options_.mirror && !(is_same && is_original(pair)) &&
+        pair.present->fingerprint != files_.fingerprint_of(*pair.saved))
+      file.to_adopt.emplace(pair.path, *pair.present, around.keeps_versions);
+    file.separates = pair.saved->sequence == 0 && pair.present && pair.present->more_names > 0 &&
+                     (pair.saved->link_group == 0 || !has_bytes);
+    file.record = *std::move(pair.saved);
+    return file;
   }
 
-  Task<> remove(Pairing pairing) {
+  bool is_locked(const metadata::ImageFound& file) const {
+    const auto retention = retention_of(file.image.attributes.labels);
+    return has_legal_hold(file.image.attributes.labels) ||
+           (retention && retention->until > repository_.env().wall_now().seconds());
+  }
+
+  // The backup may have this version in another place, so it is offered like a removed file.
+  void keep_locked(const RecordPair& pair) {
+    if (pass_ == RestorePass::kCompare) offer(pair, true);
+    if (!reports(pair)) return;
+    ++locked_;
+    const std::string text = fmt::format(
+        "version {:?} of {:?} is locked by a {}, so the mirror does not remove it",
+        version_id_of(pair.present->image), pair.path,
+        has_legal_hold(pair.present->image.attributes.labels) ? "legal hold" : "retention");
+    options_.report.note(text);
+    // Mutant M6717: a locked leftover fails every mirror.
+    if (MUTANT("M6717")) crew_.note_failure(pair.path, {Code::kDenied, text});
+  }
+
+  Task<> remove(RecordPair pair) {
     // Mutant M4707: a standby keeps the versions that have expired in the source.
-    if (!may_remove_ || (pairing.present->sequence != 0 && MUTANT("M4707"))) co_return;
+    if (!may_remove_ || (pair.present->sequence != 0 && MUTANT("M4707"))) co_return;
     const auto removed =
-        co_await writer_.take_step({.path = pairing.path,
-                                    .sequence = pairing.present->sequence,
+        co_await writer_.take_step({.path = pair.path,
+                                    .sequence = pair.present->sequence,
                                     .step = metadata::RestoreStep::kRemove,
-                                    .image = {.is_directory = pairing.has_directory()}});
-    if (removed && !pairing.has_directory()) ++writer_.counts.removed;
-    // The users' directory keeps this cluster's list of root keys.
-    if (pairing.path != metadata::kUsersDirectory) judge(pairing.path, removed);
+                                    .image = {.is_directory = pair.has_directory()}});
+    if (removed) {
+      writer_.counts.removed += pair.has_file() ? 1 : 0;
+      report(pair, nullptr);
+    } else if (removed.error().is(Code::kDenied) &&
+               counts_as_locked(pair.present->image.attributes.labels)) {
+      keep_locked(pair);  // by the cluster's clock, the retention has not ended
+    } else if (locked_ == 0 || !removed.error().is(Reason::kNotEmpty)) {
+      handle(pair.path, removed);
+    }
   }
 
-  Task<> visit(Surroundings around, Pairing directory, bool lifts_quota) {
-    const Surroundings within = inside(std::move(around), directory);
-    const bool is_live = within.dormant_path.empty();
+  Task<> visit_directory(EnclosingDirectory around, RecordPair directory) {
+    const auto image =
+        directory.saves_directory() ? wanted_.directory(directory) : directory.present->image;
+    if (!options_.mirror && is_bucket_path(directory.path) && is_versioned(directory.saved->image))
+      around.mode = RestoreMode::kAdd;
+    const EnclosingDirectory within = inside(std::move(around), directory, image);
+    // The users' directories stay, for this cluster's own users and its list of root keys.
+    const bool is_restored =
+        within.dormant_path.empty() && !(within.is_leaving && holds_users(within.path));
+    const uint64_t moves = deep_.moves();
     Result<void> done;
-    if (pass_ == RestorePass::kWrite && is_live)
-      done = co_await open(within, directory, lifts_quota);
-    if (done) done = co_await visit_entries(within, directory);
-    if (done && pass_ == RestorePass::kFinish && is_live && directory.has_directory()) {
+    if (is_restored && pass_ != RestorePass::kFinish)
+      done = co_await open(within, directory, image);
+    if (done)
+      done = co_await deep_.visit(within.path, [&] { return visit_entries(within, directory); });
+    if (done && is_restored && pass_ == RestorePass::kFinish && directory.has_directory()) {
       if (within.is_leaving)
         co_await remove(directory);
       else
-        done = co_await close(within, directory);
+        done = co_await close(within, directory, moves != deep_.moves());
     }
-    judge(directory.path, done);
+    handle(directory.path, done);
   }
 
-  // The saved quota comes last: the source may have exceeded it, and removals come after writes.
-  Task<Result<void>> open(Surroundings within, Pairing directory, bool lifts_quota) {
-    metadata::EntryImage image = directory.saved->image;
-    image.quota = {};
-    if (directory.has_directory()) {
-      const metadata::EntryImage& present = directory.present->image;
-      if (!options_.mirror || !lifts_quota || !needs_room_) image.quota = present.quota;
-      if (image.attributes == present.attributes && image.layout == present.layout &&
-          image.quota == present.quota)
-        co_return Result<void>();
-    }
+  Task<Result<void>> open(EnclosingDirectory within, RecordPair& directory,
+                          metadata::EntryImage image) {
+    report(directory, within.is_leaving ? nullptr : &image);
+    if (pass_ == RestorePass::kWrite) image = wanted_.unfinished_directory(directory, needs_space_);
+    const metadata::EntryImage* present = directory.present_image();
+    const bool differs = within.is_leaving || !procedures::has_settings(present, image);
+    has_changes_ = has_changes_ || differs;
+    needs_space_ = needs_space_ || present == nullptr;
+    if (!differs || pass_ == RestorePass::kCompare) co_return Result<void>();
     co_return co_await writer_.take_step(
         {.path = within.path, .mode = within.mode, .image = std::move(image)});
   }
 
-  // Removals may have changed the directory's times since it was listed.
-  Task<Result<void>> close(Surroundings within, Pairing& directory) {
-    if (options_.mirror) CO_TRY_VOID(co_await crew_.patiently([&] { return look_up(directory); }));
-    if (directory.present && look_alike(directory.saved->image, directory.present->image))
-      co_return Result<void>();
+  // Since the listing, removals and moves may have changed the directory's times, and an
+  // administrator its settings.
+  Task<Result<void>> close(EnclosingDirectory within, RecordPair& directory, bool has_moved) {
+    const auto is_done = [&] {
+      return directory.present &&
+             look_alike(wanted_.directory(directory), directory.present->image);
+    };
+    const bool may_be_stale =
+        has_moved || (options_.mirror && !procedures::exceeds_path_limits(within.path));
+    if (may_be_stale || !is_done()) CO_TRY_VOID(co_await look_up(directory));
+    if (is_done()) co_return Result<void>();
     co_return co_await writer_.take_step(
-        {.path = within.path, .mode = within.mode, .image = directory.saved->image});
+        {.path = within.path, .mode = within.mode, .image = wanted_.directory(directory)});
   }
 
   // Current versions come first, because writing them changes the history. A directory that is
   // removed from a bucket leaves its history as a dormant directory, which is visited later.
-  Task<Result<void>> visit_entries(Surroundings within, Pairing directory) {
+  Task<Result<void>> visit_entries(EnclosingDirectory within, RecordPair& directory) {
     SavedEntries saved(repository_,
                        within.is_leaving ? std::vector<BlobId>() : directory.saved->blobs);
     const auto visit_part = [&](bool history) {
       return crew_.together([&, history](Nursery& children) {
-        return pair_entries(children, within, saved, history);
+        return dispatch_all(children, within, directory, saved, history);
       });
     };
     const bool is_live = within.dormant_path.empty();
+    const uint64_t locked = locked_;
     if (is_live) CO_TRY_VOID(co_await visit_part(false));
     if (pass_ == RestorePass::kFinish && within.is_leaving && is_live &&
-        !is_bucket_path(within.path))
+        !is_bucket_path(within.path) &&
+        (locked == locked_ || !co_await has_visible_entries(within.path)))
       co_return Result<void>();
     if (within.keeps_versions) co_return co_await visit_part(true);
     if (const auto left = co_await saved.peek(); left && *left != nullptr)
-      tell_once(
+      note_once(
           "noncurrent versions are left out, because the target is in no bucket that keeps "
           "versions");
     co_return Result<void>();
   }
 
-  // Damaged records are named once, and the entries behind them are restored.
-  Task<Result<const Record*>> next_saved(SavedEntries& saved, std::string path) {
-    for (;;) {
-      auto next = co_await saved.peek();
-      if (next || !is_damage(next.error())) co_return next;
-      if (pass_ == RestorePass::kCompare || crew_.failures() == 0)
-        crew_.note_failure(path, next.error().in("a part of its listing"));
-      may_remove_ = false;
-    }
+  Task<bool> has_visible_entries(std::string directory) {
+    procedures::LiveEntries entries(client_, crew_.retry(), std::move(directory));
+    const metadata::ImageFound* first = (co_await entries.peek()).value_or(nullptr);
+    co_return first != nullptr && !is_history(*first) && first->name != metadata::kOwnObject;
   }
 
-  Task<Result<void>> pair_entries(Nursery& children, Surroundings within, SavedEntries& saved,
-                                  bool history) {
-    using From = LiveEntries::From;
-    LiveEntries live(client_, crew_, within.path, history ? From::kHistory : From::kStart);
-    for (bool exists = true; crew_.state();) {
-      CO_TRY(record, co_await next_saved(saved, within.path));
-      Result<const metadata::ImageFound*> listed = nullptr;
-      if (exists) listed = co_await live.peek();
-      if (!listed && !listed.error().is(Code::kNotFound)) co_return fail(listed.error());
-      const metadata::ImageFound* entry = listed.value_or(nullptr);
-      exists = entry != nullptr && is_history(*entry) == history;
-      const bool is_saved = record != nullptr && is_history(*record) == history;
-      if (!is_saved && !(exists && options_.mirror)) break;
-      const bool takes_record = is_saved && (!exists || rank_of(*record) <= rank_of(*entry));
-      const bool takes_entry = exists && (!is_saved || rank_of(*entry) <= rank_of(*record));
-      Pairing pairing{
-          procedures::path_below(within.path, takes_record ? record->name : entry->name), {}, {}};
-      if (takes_record) pairing.saved = saved.take();
-      if (takes_entry) pairing.present = live.take();
-      if (pairing.path != "/.users/root" && !is_left_alone(within, pairing.path))
-        CO_TRY_VOID(co_await dispatch(children, within, std::move(pairing)));
+  Task<Result<void>> dispatch_all(Nursery& children, EnclosingDirectory within,
+                                  RecordPair& directory, SavedEntries& saved, bool history) {
+    procedures::NamePairs names(
+        saved, client_, directory,
+        {history, options_.mirror && pass_ != RestorePass::kWrite, crew_.retry()});
+    while (crew_.state()) {
+      auto pair = co_await names.next();
+      if (!pair && !is_damage(pair.error())) co_return fail(pair.error());
+      if (!pair) {
+        // Damaged records are named once, and the entries behind them are restored.
+        if (pass_ == RestorePass::kCompare || crew_.failures() == 0)
+          crew_.note_failure(within.path, pair.error().in("a part of its listing"));
+        may_remove_ = false;
+      } else if (!*pair) {
+        break;
+      } else if (!is_left_alone(within, (*pair)->path)) {
+        CO_TRY_VOID(co_await dispatch(children, within, **std::move(pair)));
+      }
     }
     co_return Result<void>();
   }
@@ -408,21 +493,38 @@ class ClusterRestore {
   nodes::Client& client_;
   const Selection& selection_;
   const RestoreOptions& options_;
-  const std::string to_;
-  Crew crew_;
-  EntryWriter writer_;
-  nodes::ClusterStatus status_;
+  const std::string to_ = options_.to.empty() ? selection_.path : options_.to;
+  Record top_ = selection_.way.back();
+  WantedImages wanted_{.rules = {.from = selection_.path,
+                                 .to = to_,
+                                 .removes = options_.mirror,
+                                 .settings = options_.mirror || options_.settings,
+                                 .versions = true},
+                       .now = repository_.env().wall_now(),
+                       .note = [this](const std::string& text) { note_once(text); }};
+  Crew crew_{repository_.env(), options_.observer};
+  DeepPaths deep_{repository_.env(), client_, to_, options_.dry_run};
+  PresentFiles files_{repository_, client_};
+  RestoredUsers users_{repository_.env(), client_, options_};
+  EntryWriter writer_{repository_, client_, crew_, options_.observer, files_, deep_};
+  std::vector<procedures::TargetParent> parents_;
   RestorePass pass_ = RestorePass::kCompare;
   Restored plan_;
-  bool needs_room_ = false;
+  uint64_t locked_ = 0;
+  bool has_changes_ = false;
+  bool needs_space_ = false;
+  bool loses_others_files_ = false;  // files that no restore has written
   bool may_remove_ = false;
-  std::set<std::string> told_;
+  std::set<std::string> notes_;
 };
 
 }  // namespace
 
 Task<Result<Restored>> restore(Repository& repository, nodes::Client& client, Selection selection,
                                RestoreOptions options) {
+  options.report.key_holder = [](std::string_view text) {
+    return nodes::read_stored_key(text).user_name();
+  };
   ClusterRestore run(repository, client, selection, options);
   co_return co_await run.run();
 }

@@ -7,31 +7,6 @@
 #include "nodes/transport/session.h"
 
 namespace dogfs::backup {
-namespace {
-
-BlobId donor_key(std::string_view fingerprint) {
-  return blob_id_at(crypto::from_hex(fingerprint).value_or(""));
-}
-
-}  // namespace
-
-std::string EntryWriter::fingerprint_of(const Record& record) {
-  const metadata::EntryImage& image = record.image;
-  const Record bytes{.image = {.layout = {.encryption_key = image.layout.encryption_key},
-                               .type = image.type,
-                               .device = image.device,
-                               .target = image.target,
-                               .length = image.length,
-                               .customer_segments = image.customer_segments,
-                               .holes = image.holes},
-                     .link_group = record.link_group,
-                     .blobs = record.blobs};
-  return crypto::to_hex(view_of(repository_.sealer().id_of(encode_record(bytes))));
-}
-
-void EntryWriter::offer(const metadata::ImageFound& file) {
-  if (!file.fingerprint.empty()) donors_.emplace(donor_key(file.fingerprint), file.file);
-}
 
 Task<Result<void>> EntryWriter::prepare_cluster(metadata::RestoreEntry step) {
   if (!serves_mounts_ && (step.image.needs_mounts() || step.step == metadata::RestoreStep::kLink)) {
@@ -57,7 +32,11 @@ Task<Result<void>> EntryWriter::send(metadata::RestoreEntry step) {
 }
 
 Task<Result<void>> EntryWriter::take_step(metadata::RestoreEntry step) {
-  co_return co_await crew_.patiently([&] { return send(step); });
+  co_return co_await deep_.reach({step.path, step.linked_path}, [&](const auto& paths) {
+    step.path = paths[0];
+    step.linked_path = paths[1];
+    return crew_.patiently([&] { return send(step); });
+  });
 }
 
 Task<Result<void>> EntryWriter::put(std::string path, Record record, metadata::RestoreEntry step) {
@@ -82,7 +61,7 @@ Task<Result<void>> EntryWriter::put(std::string path, Record record, metadata::R
   co_return Result<void>();
 }
 
-// An earlier attempt may have succeeded unheard.
+// An earlier attempt may have succeeded although its answer was lost.
 Task<Result<void>> EntryWriter::attempt(FileToWrite file, metadata::RestoreEntry step,
                                         bool repeated) {
   if ((repeated || step.donor.file) && !file.separates) {
@@ -102,24 +81,48 @@ Task<Result<void>> EntryWriter::attempt(FileToWrite file, metadata::RestoreEntry
       step);
 }
 
+// A file that has the record's fingerprint, or none.
+Task<Result<metadata::FileHandle>> EntryWriter::find_donor(FileToWrite& file) {
+  const PresentFile* donor =
+      file.to_adopt ? &*file.to_adopt : present_.find_offered(file.path, file.record);
+  if (donor == nullptr || file.separates) co_return metadata::FileHandle();
+  if (donor->fingerprint == present_.fingerprint_of(file.record)) co_return donor->file;
+  if (file.mode != metadata::RestoreMode::kMirror) co_return metadata::FileHandle();
+  if (!co_await present_.compare(*donor, file.record)) co_return metadata::FileHandle();
+  // After a refusal the cluster finds no fingerprint, and the bytes are stored again.
+  const auto adopted =
+      co_await crew_.patiently([&] { return present_.adopt(*donor, file.record); });
+  if (!adopted && is_transient(adopted.error())) co_return fail(adopted.error());
+  co_return donor->file;
+}
+
 Task<Result<void>> EntryWriter::write_alone(FileToWrite file) {
-  if (file.present.file) {
+  if (file.unchanged.file && !file.to_adopt) {
     ++counts.unchanged;
     co_return Result<void>();
   }
+  co_return co_await deep_.reach({file.path, file.put_path}, [&](const auto& paths) {
+    file.path = paths[0];
+    file.put_path = paths[1];
+    if (file.to_adopt) file.to_adopt->path = file.path;
+    return write_at_valid_path(std::move(file));
+  });
+}
+
+Task<Result<void>> EntryWriter::write_at_valid_path(FileToWrite file) {
+  CO_TRY(donor, co_await find_donor(file));
   metadata::RestoreEntry step{.path = file.path,
                               .sequence = file.record.sequence,
                               .mode = file.mode,
                               .image = file.record.image,
-                              .fingerprint = fingerprint_of(file.record)};
-  if (const auto donor = donors_.find(donor_key(step.fingerprint)); donor != donors_.end())
-    step.donor = donor->second;
+                              .fingerprint = present_.fingerprint_of(file.record),
+                              .donor = donor};
   bool repeated = false;
   auto written =
       co_await crew_.patiently([&] { return attempt(file, step, std::exchange(repeated, true)); });
   // The key has this version in another place.
   if (!written && (step.sequence == 0 || !written.error().is(Code::kExists))) co_return written;
-  ++(written ? counts.files : counts.unchanged);
+  ++(written && !file.unchanged.file ? counts.files : counts.unchanged);
   co_return Result<void>();
 }
 
@@ -133,11 +136,11 @@ Task<Result<void>> EntryWriter::write_file(FileToWrite file) {
     const SetAtEnd written(first.written);
     CO_TRY_VOID(co_await write_alone(file));
     first.path = file.path;
-    first.present = file.present;
+    first.unchanged = file.unchanged;
     co_return Result<void>();
   }
   co_await first.written.wait();
-  if (first.path.empty() || (file.present.file && file.present == first.present))
+  if (first.path.empty() || (file.unchanged.file && file.unchanged == first.unchanged))
     co_return co_await write_alone(file);
   auto linked = co_await take_step({.path = file.path,
                                     .step = metadata::RestoreStep::kLink,

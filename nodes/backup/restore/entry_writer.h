@@ -3,37 +3,41 @@
 // link, bytes that the cluster has, or a put. Owned by a restore; any number of calls at a time.
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "core/env/event.h"
 #include "nodes/backup/crew.h"
+#include "nodes/backup/restore/present_files.h"
 #include "nodes/backup/restore/selection.h"
 #include "nodes/client/client.h"
+#include "nodes/client/procedures/restoring/deep_paths.h"
 
 namespace dogfs::backup {
 
 struct FileToWrite {
   std::string path;
-  std::string put_path;  // has a live directory, and stands for `path` where bytes are stored
-  Record record;
+  std::string put_path = {};  // where the upload begins: `path`, or its highest dormant directory
+  Record record = {};
   metadata::RestoreMode mode = metadata::RestoreMode::kAsPut;
-  metadata::FileHandle present =
-      {};                  // a file at that path that is as it should be, but for its links
-  bool separates = false;  // the file at that path has hard links, and the record has none
+  // The file at the path, if it equals the record in everything but its hard links.
+  metadata::FileHandle unchanged = {};
+  // The file at the path, if it has the record's bytes but not its fingerprint.
+  std::optional<PresentFile> to_adopt = {};
+  bool separates = false;  // the file at the path has hard links that the record must not share
 };
 
 class EntryWriter {
  public:
-  EntryWriter(Repository& repository, nodes::Client& client, Crew& crew, const Observer& observer)
-      : repository_(repository), client_(client), crew_(crew), observer_(observer) {}
-
-  // Equal for records whose files can share their bytes and their inode.
-  std::string fingerprint_of(const Record& record);
-  // A file of the cluster that is not where the backup has it.
-  void offer(const metadata::ImageFound& file);
+  EntryWriter(Repository& repository, nodes::Client& client, Crew& crew, const Observer& observer,
+              PresentFiles& present, procedures::DeepPaths& deep)
+      : repository_(repository),
+        client_(client),
+        crew_(crew),
+        observer_(observer),
+        present_(present),
+        deep_(deep) {}
 
   Task<Result<void>> write_file(FileToWrite file);
   // Also enables mounts and creates the key, if the step's image needs them.
@@ -46,12 +50,14 @@ class EntryWriter {
   struct FirstName {
     explicit FirstName(Env& env) : written(env) {}
     Event written;
-    std::string path;  // empty: it has failed
-    metadata::FileHandle present;
+    std::string path;  // empty: the write has failed
+    metadata::FileHandle unchanged;
   };
   Task<Result<void>> prepare_cluster(metadata::RestoreEntry step);
   Task<Result<void>> send(metadata::RestoreEntry step);
   Task<Result<void>> write_alone(FileToWrite file);
+  Task<Result<void>> write_at_valid_path(FileToWrite file);
+  Task<Result<metadata::FileHandle>> find_donor(FileToWrite& file);
   Task<Result<void>> attempt(FileToWrite file, metadata::RestoreEntry step, bool repeated);
   Task<Result<void>> put(std::string path, Record record, metadata::RestoreEntry step);
 
@@ -59,8 +65,9 @@ class EntryWriter {
   nodes::Client& client_;
   Crew& crew_;
   const Observer& observer_;
-  std::map<BlobId, metadata::FileHandle> donors_;  // by fingerprint
-  std::map<uint64_t, FirstName> first_names_;      // by link group
+  PresentFiles& present_;
+  procedures::DeepPaths& deep_;
+  std::map<uint64_t, FirstName> first_names_;  // by link group
   std::set<std::string> keys_;
   bool serves_mounts_ = false;
 };

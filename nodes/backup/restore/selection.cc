@@ -66,23 +66,38 @@ Task<Result<Record>> saved_entry(Repository& repository, Record directory, std::
 
 }  // namespace
 
+std::vector<metadata::EntryImage> Selection::parents(bool is_private) const {
+  std::vector<metadata::EntryImage> images = manifest.parents;
+  images.resize(metadata::parse_path(manifest.path)->size(),
+                {.is_directory = true, .modified = manifest.taken});
+  if (is_private && lacks_parents()) {
+    const std::string& owner = manifest.root.image.attributes.owner;
+    images.back().attributes = {.owner = owner.empty() ? "root" : owner, .mode = 0700};
+  }
+  for (size_t i = 0; i + 1 < way.size(); ++i) images.push_back(way[i].image);
+  return images;
+}
+
 Task<Result<Selection>> select(Repository& repository, std::optional<uint64_t> number,
                                std::string path) {
   CO_TRY_VOID(co_await repository.open());
   CO_TRY(all, co_await repository.manifests());
   CO_TRY(manifest, choose_manifest(all, number, path));
   if (path.empty()) path = manifest.path;
+  Selection out{manifest, path, {manifest.root}};
   for (const Manifest& later : all.intact)
     if (!number && later.number > manifest.number && covers(later, path))
-      repository.options().notice(fmt::format("backup {} is newer, but incomplete", later.number));
-  CO_TRY(names, metadata::parse_path(path));
+      out.newer_incomplete = later.number;
+  if (out.newer_incomplete != 0)
+    repository.options().notice(
+        fmt::format("backup {} is newer, but incomplete", out.newer_incomplete));
+  CO_TRY(names, saved_names(path));
   CO_TRY_VOID(co_await repository.load_index(Repository::Doomed::kRead));
-  Selection out{manifest, path, {manifest.root}};
   const Error missing{Code::kNotFound,
                       fmt::format("backup {} has no {:?}; choose another backup with --backup",
                                   manifest.number, path)};
   for (size_t i = metadata::parse_path(manifest.path)->size(); i < names.size(); ++i) {
-    CO_TRY(next, co_await saved_entry(repository, out.way.back(), std::string(names[i]), missing));
+    CO_TRY(next, co_await saved_entry(repository, out.way.back(), names[i], missing));
     out.way.push_back(std::move(next));
   }
   co_return out;

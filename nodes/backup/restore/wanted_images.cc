@@ -1,12 +1,26 @@
 #include "nodes/backup/restore/wanted_images.h"
 
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include <fmt/format.h>
+
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
+#include "core/placement/placement.h"
 
 namespace dogfs::backup {
 
 using metadata::EntryImage;
 
+namespace {
+
+// On a directory that a restore has made, and that still lacks its saved quota.
+constexpr std::string_view kQuotaDueLabel = "s3.restore-quota";
+constexpr std::string_view kUnfitPolicyLabel = "s3.restore-policy";
+
+// Adds the present layout and quota where the saved image sets none.
 EntryImage with_settings_of(const EntryImage& present, EntryImage saved) {
   const auto fill = [](auto& setting, const auto& other) {
     if (!setting) setting = other;
@@ -21,25 +35,95 @@ EntryImage with_settings_of(const EntryImage& present, EntryImage saved) {
   return saved;
 }
 
-EntryImage added_to(const EntryImage& present, EntryImage saved) {
-  // NOLINTNEXTLINE(readability-suspicious-call-argument): the present settings prevail
-  const EntryImage settings = with_settings_of(saved, present);
-  saved.layout = settings.layout;
-  saved.quota = settings.quota;
-  metadata::Labels labels = std::move(saved.attributes.labels);
-  erase_label(labels, metadata::LabelKind::kXattr, metadata::kImpliedLabel);
-  labels.insert(labels.end(), present.attributes.labels.begin(), present.attributes.labels.end());
-  if (!saved.attributes.mode && saved.attributes.owner.empty())
-    saved.attributes = present.attributes;
-  saved.attributes.labels = metadata::in_order(std::move(labels));
-  return saved;
+// The cluster never weakens a retention, also if the source has bypassed it.
+void keep_longer_retention(const metadata::Labels& present, metadata::Labels& labels,
+                           WallTime now) {
+  const auto running = retention_of(present);
+  if (!running || running->until <= now.seconds()) return;
+  const metadata::Retention saved = retention_of(labels).value_or(*running);
+  const metadata::Retention kept{std::max(running->mode, saved.mode),
+                                 std::max(running->until, saved.until)};
+  set_label(labels, metadata::LabelKind::kXattr, metadata::kRetentionLabel, kept.label().value);
 }
 
-void drop_version(EntryImage& image) {
-  metadata::Labels& labels = image.attributes.labels;
-  if (!has_label(labels, metadata::kVersionLabel)) return;
-  erase_label(labels, metadata::LabelKind::kXattr, metadata::kVersionLabel);
-  std::erase_if(labels, metadata::is_lock_label);
+}  // namespace
+
+void WantedImages::fit_policy(EntryImage& image) const {
+  constexpr auto kKind = metadata::LabelKind::kXattr;
+  auto& policy = image.layout.policy;
+  if (const auto text = find_label(image.attributes.labels, kKind, kUnfitPolicyLabel)) {
+    if (const auto original = placement::Policy::parse(*text); original && !policy)
+      policy = *original;
+    erase_label(image.attributes.labels, kKind, kUnfitPolicyLabel);
+  }
+  if (!policy || placement::check_fits(cluster.map, *policy)) return;
+  note(
+      fmt::format("this cluster is too small for the storage policy {}; such entries get the "
+                  "policy of the directory above",
+                  policy->text()));
+  if (image.is_directory)
+    set_label(image.attributes.labels, kKind, kUnfitPolicyLabel, policy->text());
+  policy.reset();
+}
+
+EntryImage WantedImages::directory(const RecordPair& pair) const {
+  EntryImage saved = pair.saved->image;
+  const EntryImage* present = pair.present_image();
+  fit_policy(saved);
+  // The top of a standby keeps the layout and the quota that its administrator has added.
+  if (rules.removes)
+    return present != nullptr && pair.path == rules.to ? with_settings_of(*present, saved) : saved;
+  EntryImage wanted = rules.directory(pair.path, saved, present);
+  if (is_new_cluster && pair.path == "/") wanted = with_settings_of(saved, std::move(wanted));
+  if (has_label(wanted.attributes.labels, kQuotaDueLabel) && wanted.quota == metadata::Quota())
+    wanted.quota = saved.quota;
+  erase_label(wanted.attributes.labels, metadata::LabelKind::kXattr, kQuotaDueLabel);
+  return wanted;
+}
+
+EntryImage WantedImages::unfinished_directory(const RecordPair& pair, bool needs_space) const {
+  EntryImage image = directory(pair);
+  const bool is_standbys_own =
+      pair.path == rules.to && pair.saved->image.quota == metadata::Quota();
+  const bool lifts_quota =
+      !pair.has_directory() || (rules.settings && needs_space && !is_standbys_own);
+  const metadata::Quota meanwhile = lifts_quota ? metadata::Quota() : pair.present->image.quota;
+  if (std::exchange(image.quota, meanwhile) != meanwhile && !rules.removes)
+    set_label(image.attributes.labels, metadata::LabelKind::kXattr, kQuotaDueLabel, "");
+  return image;
+}
+
+void WantedImages::adapt_file(RecordPair& pair, placement::Policy inherited,
+                              bool keeps_versions) const {
+  EntryImage& image = pair.saved->image;
+  if (image.layout.policy && !inherited.is_weaker_than(*image.layout.policy))
+    image.layout.policy.reset();
+  fit_policy(image);
+  metadata::InodeAttributes& inode = image.attributes;
+  inode = rules.file(pair.path, std::move(inode));
+  // A version that leaves its bucket is like a copy: it has no id and no lock.
+  if (!keeps_versions && has_label(inode.labels, metadata::kVersionLabel)) {
+    erase_label(inode.labels, metadata::LabelKind::kXattr, metadata::kVersionLabel);
+    std::erase_if(inode.labels, metadata::is_lock_label);
+  }
+  if (!pair.has_file()) return;
+  const metadata::InodeAttributes& present = pair.present->image.attributes;
+  if (version_id_of(image) == version_id_of(pair.present->image)) {
+    keep_longer_retention(present.labels, inode.labels, now);
+    if (!rules.removes && has_legal_hold(present.labels))
+      set_label(inode.labels, metadata::LabelKind::kXattr, metadata::kLegalHoldLabel, "ON");
+  }
+  // A file that was saved without a mode stays as private as the file that it replaces.
+  if (rules.removes || inode.mode || !present.mode) return;
+  if (inode.owner.empty()) inode.owner = present.owner;
+  if (inode.group.empty()) inode.group = present.group;
+  inode.mode = static_cast<uint16_t>(*present.mode & 0644);
+  inode.protection.acl = present.protection.acl;
+}
+
+std::string version_id_of(const EntryImage& image) {
+  return find_label(image.attributes.labels, metadata::LabelKind::kXattr, metadata::kVersionLabel)
+      .value_or("null");
 }
 
 bool look_alike(EntryImage one, EntryImage other) {

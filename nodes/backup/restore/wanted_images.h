@@ -1,19 +1,37 @@
 #pragma once
-// The image that an entry of the target should have, given its record and its present image. Pure.
-// The manual's page on backups has these rules as users see them.
+// WantedImages: the image that an entry of the target should get, given its record and its present
+// image. It adds to procedures::RestoreRules the cases that only backups have: mirrors, versions,
+// and clusters of another size. Owned by a restore; it sends nothing.
 
-#include "nodes/backup/store/format.h"
+#include <functional>
+#include <string>
+
+#include "nodes/backup/restore/restore_options.h"
+#include "nodes/client/procedures/restoring/restore_rules.h"
 
 namespace dogfs::backup {
 
-// The directory keeps the layout and the quota that the backup does not set.
-metadata::EntryImage with_settings_of(const metadata::EntryImage& present,
-                                      metadata::EntryImage saved);
-// The directory keeps its settings and labels, and gets those that it lacks.
-metadata::EntryImage added_to(const metadata::EntryImage& present, metadata::EntryImage saved);
-// For a version that leaves its bucket: like a copy, it has no id and no lock.
-void drop_version(metadata::EntryImage& image);
-// Leaves out the members that a file's fingerprint covers, or that a cluster chooses.
+struct WantedImages {
+  procedures::RestoreRules rules;  // `removes` means a mirror
+  WallTime now = {};
+  nodes::ClusterStatus cluster = {};
+  bool is_new_cluster = false;  // the target is the empty root of another cluster
+  std::function<void(const std::string&)> note = {};
+
+  metadata::EntryImage directory(const RecordPair& pair) const;
+  // The image of a directory while the restore fills it. The saved quota comes last, because the
+  // source may have exceeded it, and because removals follow the writes.
+  metadata::EntryImage unfinished_directory(const RecordPair& pair, bool needs_space) const;
+  // Changes the saved image of a file, whose directory has the storage policy `inherited`.
+  void adapt_file(RecordPair& pair, placement::Policy inherited, bool keeps_versions) const;
+  // Leaves out a storage policy that the cluster is too small for. A directory keeps that policy in
+  // a label, so that the way back from a small standby restores it.
+  void fit_policy(metadata::EntryImage& image) const;
+};
+
+// "null" for a file without a version id.
+std::string version_id_of(const metadata::EntryImage& image);
+// Compares two images, but for the members that a fingerprint covers or a cluster chooses.
 bool look_alike(metadata::EntryImage one, metadata::EntryImage other);
 
 }  // namespace dogfs::backup

@@ -1,13 +1,12 @@
 #pragma once
 // The values in a store, their bytes and their encryption (tools/manual/data/backup-format.md).
-// Pure. Decoders take bytes from anybody, and give kCorrupt.
+// Pure. Decoders accept untrusted bytes, and return kCorrupt for malformed input.
 
 #include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <vector>
 
 #include "core/base/buffer.h"
@@ -15,6 +14,7 @@
 #include "core/crypto/aead.h"
 #include "core/crypto/mac.h"
 #include "core/namespace/api/images/entry_image.h"
+#include "core/namespace/api/images/entry_order.h"
 
 namespace dogfs::backup {
 
@@ -29,8 +29,8 @@ BlobId blob_id_at(std::string_view bytes);
 // One entry of a directory.
 struct Record {
   std::string name = {};
-  uint64_t sequence = 0;  // these two as in metadata::ImageFound
-  bool dormant = false;
+  uint64_t sequence = 0;  // not 0: a noncurrent version or a delete marker
+  bool dormant = false;   // a directory that holds only such versions
   metadata::EntryImage image = {};
   uint64_t contents = 0;           // names the file's bytes in the source cluster
   uint64_t link_group = 0;         // the same for all hard links of a file; 0: it has one name
@@ -52,12 +52,8 @@ struct Record {
   }
 };
 
-// For a Record or an ImageFound. Entries sort as in the cluster: visible names come first.
-bool is_history(const auto& entry) { return entry.dormant || entry.sequence != 0; }
-auto rank_of(const auto& entry) {
-  return std::tuple(entry.sequence != 0, entry.dormant, std::string_view(entry.name),
-                    ~entry.sequence);
-}
+using metadata::is_history;
+using metadata::rank_of;
 
 std::string encode_record(const Record& record);
 Result<std::vector<Record>> decode_records(std::string_view bytes);
@@ -71,6 +67,10 @@ struct Manifest {
   uint64_t bytes = 0;
   uint64_t unreadable = 0;  // files that are missing; only a backup without any is complete
   Record root = {};
+  // The directories above `path`, from "/" down to its parent. Empty in older backups.
+  std::vector<metadata::EntryImage> parents = {};
+  std::string store_path =
+      {};                   // where the cluster held the store itself, whose objects are left out
   std::string object = {};  // its name in the store, which is not encoded
 
   bool is_complete() const { return unreadable == 0; }
@@ -82,22 +82,24 @@ struct Manifest {
     fields(5, "files", files);
     fields(6, "bytes", bytes);
     fields(7, "unreadable", unreadable);
+    fields(8, "parents", parents, limits::kPathDepthMax);
+    fields(9, "store_path", store_path, limits::kPathBytesMax);
   }
 };
 
 std::string encode_manifest(const Manifest& manifest);
 Result<Manifest> decode_manifest(std::string_view bytes);
 
-// Encrypts with the keys that follow from a backup key. One thread at a time.
+// Encrypts and decrypts with keys derived from a backup key. One thread at a time.
 class Sealer {
  public:
   explicit Sealer(const crypto::Key& backup_key);
 
   BlobId id_of(std::string_view plain) const;
-  // Equal blobs give equal bytes, which are crypto::kTagBytes longer.
+  // Deterministic: equal blobs give equal ciphertext, which is crypto::kTagBytes longer.
   Buffer seal(const BlobId& id, std::string_view plain);
   std::optional<Buffer> open(const BlobId& id, std::string_view sealed);
-  // A document carries its id, and opens only under its name.
+  // A document is an encrypted object that decrypts only under its own object name.
   Buffer seal_document(std::string_view name, std::string_view plain);
   std::optional<Buffer> open_document(std::string_view name, std::string_view sealed);
 

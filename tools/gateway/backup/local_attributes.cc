@@ -54,18 +54,33 @@ std::optional<uint32_t> LocalAttributes::id_of(const std::string& name, bool of_
   return known->second;
 }
 
+metadata::EntryImage LocalAttributes::rights_of(const struct stat& status,
+                                                const metadata::EntryImage& saved) {
+  const auto name_of = [this](uint32_t id, const std::string& name, bool of_group) {
+    return name.empty() || id_of(name, of_group) == id ? name : '#' + std::to_string(id);
+  };
+  return {.is_directory = S_ISDIR(status.st_mode),
+          .attributes = {.owner = name_of(status.st_uid, saved.attributes.owner, false),
+                         .group = name_of(status.st_gid, saved.attributes.group, true),
+                         .mode = static_cast<uint16_t>(status.st_mode & 07777)}};
+}
+
 uint32_t LocalAttributes::set_owner(int directory, const std::string& name,
                                     const metadata::EntryImage& image) {
   const metadata::InodeAttributes& saved = image.attributes;
-  const uint32_t mode = saved.mode ? *saved.mode : (image.is_directory ? 0777U : 0666U) & ~umask_;
+  uint32_t mode = saved.mode ? *saved.mode : (image.is_directory ? 0777U : 0666U) & ~umask_;
   const auto user = id_of(saved.owner, false);
   const auto group = id_of(saved.group, true);
-  const bool is_given =
-      (!user && !group) ||
-      ::fchownat(directory, name.c_str(), user.value_or(kNoLocalId), group.value_or(kNoLocalId),
-                 AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW) == 0;
+  const auto give = [&](uint32_t owner) {
+    return ::fchownat(directory, name.c_str(), owner, group.value_or(kNoLocalId),
+                      AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW) == 0;
+  };
+  const bool is_given = (!user && !group) || give(user.value_or(kNoLocalId));
   if (!is_given || (!user && !saved.owner.empty()) || (!group && !saved.group.empty()))
     left_out_("owners that this machine lacks, or that only root can set, are left out");
+  // The rights of the saved group must not pass to another group.
+  if (!saved.group.empty() && (!group || (!is_given && !give(kNoLocalId))))
+    mode &= 07707U | (mode & 7U) << 3;
   return (is_given && user && group) || image.is_directory ? mode : mode & 01777;
 }
 
@@ -101,10 +116,11 @@ Result<void> LocalAttributes::apply(int inode, const metadata::EntryImage& image
       set("user." + label.name, label.value);
   for (const metadata::SecurityAttribute& attribute : protection.security)
     set("security." + attribute.name, attribute.value.value_or(""));
-  // Without its ACL, the mask would become the rights of the group.
+  // Without its ACL, the mask would become the group's rights, and denied users would be others.
   if (!set_acl(inode, "system.posix_acl_access", complete_acl(protection.acl, mode))) {
     has_all = false;
     mode &= ~0070U;
+    for (const metadata::AclEntry& entry : protection.acl.entries) mode &= 07770U | entry.rights;
   }
   if (!has_all)
     left_out_("extended attributes and ACLs that this file system refuses are left out");

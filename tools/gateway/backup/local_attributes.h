@@ -8,6 +8,8 @@
 #include <optional>
 #include <string>
 
+#include <sys/stat.h>
+
 #include "core/base/error.h"
 #include "core/namespace/api/images/entry_image.h"
 
@@ -15,13 +17,16 @@ namespace dogfs::tool {
 
 class LocalAttributes {
  public:
-  // `left_out` hears of each attribute that cannot be kept.
+  // `left_out` gets a note about each attribute that cannot be kept.
   explicit LocalAttributes(std::function<void(const std::string&)> left_out);
 
   // For an open file or directory.
   Result<void> apply(int inode, const metadata::EntryImage& image);
   // For a symbolic link or a special file, which is not followed.
   Result<void> apply(int directory, const std::string& name, const metadata::EntryImage& image);
+
+  // The owner, group and mode of a local inode. Where an id is that of `saved`, so is the spelling.
+  metadata::EntryImage rights_of(const struct stat& status, const metadata::EntryImage& saved);
 
  private:
   std::optional<uint32_t> id_of(const std::string& name, bool of_group);

@@ -1,6 +1,6 @@
 #pragma once
 // The blocking calls on local files that the directory store and the local restore share.
-// Any thread. Errors come from errno, behind `name`.
+// Any thread. An error has the file's `name`, and the text of errno.
 
 #include <cstdint>
 #include <string>

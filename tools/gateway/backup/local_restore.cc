@@ -5,11 +5,14 @@
 #include <cstdio>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
+#include <vector>
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "core/base/digest.h"
@@ -18,6 +21,7 @@
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/reserved_names.h"
 #include "nodes/backup/entries.h"
+#include "nodes/client/procedures/restoring/restore_rules.h"
 #include "nodes/mount/translation/escaped_names.h"
 #include "tools/gateway/backup/local_attributes.h"
 #include "tools/gateway/backup/local_io.h"
@@ -27,7 +31,11 @@ namespace {
 
 using backup::Record;
 
-// A link or a special file in the way goes.
+// The mode of a directory that a restore has made and not finished. The sticky bit tells it from a
+// directory that somebody has closed.
+constexpr mode_t kUnfinishedDirectoryMode = 01700;
+
+// Makes the directory if it is missing. A link or special file with its name is removed.
 Result<LocalHandle> enter_local_directory(int parent, const std::string& name) {
   struct stat status{};
   const bool exists = ::fstatat(parent, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0;
@@ -35,7 +43,8 @@ Result<LocalHandle> enter_local_directory(int parent, const std::string& name) {
     return fail(Code::kExists, "a file is in the place of this directory; move the file away");
   if (exists && !S_ISDIR(status.st_mode))
     TRY_VOID(checked_call(::unlinkat(parent, name.c_str(), 0), name));
-  if (!S_ISDIR(status.st_mode)) TRY_VOID(checked_call(::mkdirat(parent, name.c_str(), 0700), name));
+  if (!S_ISDIR(status.st_mode))
+    TRY_VOID(checked_call(::mkdirat(parent, name.c_str(), kUnfinishedDirectoryMode), name));
   TRY(opened, LocalHandle::open(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW));
   if (S_ISDIR(status.st_mode)) ::fchmod(opened.number(), status.st_mode | S_IRWXU);
   return opened;
@@ -57,19 +66,30 @@ class LocalRestore {
       : repository_(repository),
         options_(options),
         crew_(repository.env(), options.observer),
-        attributes_([this](const std::string& text) { tell_once(text); }) {}
+        attributes_([this](const std::string& text) { note_once(text); }) {}
 
   Task<Result<backup::Restored>> run(backup::Selection selection) {
     std::error_code ignored;  // opening it says why
     const bool is_new = std::filesystem::create_directories(options_.directory, ignored);
     CO_TRY(top, LocalHandle::open(AT_FDCWD, options_.directory, O_RDONLY | O_DIRECTORY));
-    const Record& record = selection.way.back();
+    Record& record = selection.way.back();
     skips_users_ = selection.path == "/";
     if (selection.way.size() == 1) options_.observer.expects(selection.manifest.bytes);
+    if (is_new && record.image.is_directory) ::fchmod(top.number(), kUnfinishedDirectoryMode);
+    saved_parents_ = selection.parents(true);
+    if (selection.lacks_parents()) note_once(std::string(backup::kUnknownParentsNote));
+    const auto present = present_rights(top.number(), ".", record);
+    if (present) present_parents_ = {*present};
+    // An earlier restore has given the directory the saved mode together with the saved ACL.
+    if (present && present->attributes.mode == record.image.attributes.mode &&
+        ::fgetxattr(top.number(), "system.posix_acl_access", nullptr, 0) > 0)
+      present_parents_[0].attributes.protection = record.image.attributes.protection;
     if (record.image.is_directory) {
-      if (is_new) ::fchmod(top.number(), 0700);
+      if (!present) protect(record.image);
+      saved_parents_.push_back(record.image);
+      if (!present) present_parents_ = {record.image};
       CO_TRY_VOID(co_await fill(top.number(), options_.directory, record));
-      if (is_new) CO_TRY_VOID(attributes_.apply(top.number(), record.image));
+      if (is_new || !present) CO_TRY_VOID(attributes_.apply(top.number(), record.image));
     } else {
       co_await restore(top.number(), options_.directory, record);
     }
@@ -87,8 +107,27 @@ class LocalRestore {
     std::string path;  // empty: it has failed
   };
 
-  void tell_once(const std::string& text) {
-    if (told_.insert(text).second) repository_.options().notice(text);
+  void note_once(const std::string& text) {
+    if (notes_.insert(text).second) repository_.options().notice(text);
+  }
+
+  // Nothing if the entry is missing, or is a directory that a restore has not finished.
+  std::optional<metadata::EntryImage> present_rights(int directory, const std::string& name,
+                                                     const Record& record) {
+    struct stat status{};
+    if (::fstatat(directory, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 ||
+        S_ISLNK(status.st_mode) ||
+        (S_ISDIR(status.st_mode) && (status.st_mode & 01777) == kUnfinishedDirectoryMode))
+      return std::nullopt;
+    return attributes_.rights_of(status, record.image);
+  }
+
+  // For the highest entries whose modes the restore sets.
+  void protect(metadata::EntryImage& image) {
+    if (procedures::keep_private(image, saved_parents_, present_parents_))
+      note_once(
+          "the directories above the saved files kept other users out, so the topmost restored "
+          "entries get narrower modes");
   }
 
   Task<Result<void>> fill(int directory, std::string path, Record record) {
@@ -109,7 +148,7 @@ class LocalRestore {
       if (skips_users_ && path == options_.directory && metadata::is_bookkeeping('/' + record.name))
         continue;
       if (is_history(record) && !options_.versions)
-        tell_once("noncurrent versions are left out; --versions restores them");
+        note_once("noncurrent versions are left out; --versions restores them");
       else if (record.image.is_directory)
         co_await crew_.start_directory(children, restore(directory, path, record));
       else if (!has_label(record.image.attributes.labels, metadata::kMarkerLabel))
@@ -121,8 +160,17 @@ class LocalRestore {
 
   Task<> restore(int directory, std::string path, Record record) {
     record.name = mount::local_name(record.name);
+    if (path == options_.directory) protect(record.image);
     path += '/' + record.name;
+    const auto before =
+        is_history(record) ? std::nullopt : present_rights(directory, record.name, record);
+    // Newer files stay, and today's mode may be all that protects them.
+    if (auto& mode = record.image.attributes.mode;
+        before && before->is_directory && !options_.settings)
+      mode = static_cast<uint16_t>(mode.value_or(0777) & (*before->attributes.mode | 07700));
     const auto done = co_await restore_entry(directory, path, record);
+    if (const auto after = before ? present_rights(directory, record.name, record) : std::nullopt)
+      options_.report.compare(path, {&*before, &*after, &*after});
     if (done) co_return;
     if (backup::is_transient(done.error()) || done.error().is(Code::kNoSpace))
       crew_.stop(done.error().in(fmt::format("{:?}", path)));
@@ -188,7 +236,7 @@ class LocalRestore {
     if (linked.empty() || ::linkat(AT_FDCWD, linked.c_str(), directory, partial.c_str(), 0) != 0) {
       made = co_await make(directory, partial, record);
       if (made && !linked.empty())
-        tell_once("hard links that this file system refuses become copies");
+        note_once("hard links that this file system refuses become copies");
     }
     if (made)
       made = checked_call(::renameat(directory, partial.c_str(), directory, record.name.c_str()),
@@ -233,7 +281,9 @@ class LocalRestore {
   backup::Crew crew_;
   LocalAttributes attributes_;
   std::map<uint64_t, LocalFirstName> first_names_;
-  std::set<std::string> told_;
+  std::set<std::string> notes_;
+  std::vector<metadata::EntryImage> saved_parents_;
+  std::vector<metadata::EntryImage> present_parents_;
   bool skips_users_ = false;
   backup::Restored counts_;
 };

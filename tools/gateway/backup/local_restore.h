@@ -7,16 +7,19 @@
 
 #include "nodes/backup/crew.h"
 #include "nodes/backup/restore/selection.h"
+#include "nodes/client/procedures/restoring/restore_report.h"
 
 namespace dogfs::tool {
 
 struct LocalRestoreOptions {
   std::string directory;  // gets the entries of a tree, or a single file; it is made if missing
   bool versions = false;  // noncurrent versions go to .dogfs-versions/ID/ of their directory
+  bool settings = false;  // existing directories get their saved modes, also wider modes
   backup::Observer observer = {};
+  procedures::RestoreReport report = {};
 };
 
-// A file that fails is no error: the observer hears of it.
+// A file that fails is reported to the observer, and is no error.
 Task<Result<backup::Restored>> restore_locally(backup::Repository& repository,
                                                backup::Selection selection,
                                                LocalRestoreOptions options);

@@ -1,21 +1,20 @@
 // `dogfs backup restore`: into a cluster, or into a local directory.
-#include <set>
+#include <algorithm>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
-#include "core/namespace/api/objects/labels.h"
-#include "nodes/access/user_texts.h"
 #include "nodes/backup/restore/cluster_restore.h"
-#include "nodes/gateway/auth/root_key/secret_store.h"
-#include "nodes/gateway/auth/users.h"
+#include "nodes/client/procedures/snapshots/schedules.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/text/entry_text.h"
+#include "tools/dogfs/cli/text/quantity.h"
 #include "tools/dogfs/local_cluster/root_key.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/restore_printer.h"
 #include "tools/gateway/backup/backup_commands.h"
 #include "tools/gateway/backup/local_restore.h"
 #include "tools/gateway/backup/store_session.h"
@@ -32,6 +31,9 @@ struct BackupRestoreRequest {
   std::optional<std::string> into;
   std::string root_key;
   std::string old_root_key;
+  std::string every;
+  bool settings = false;
+  bool no_snapshot = false;
   bool mirror = false;
   bool force = false;
   bool dry_run = false;
@@ -44,6 +46,8 @@ struct BackupRestoreRequest {
                   "--into restores without a cluster, and goes with none of --to, --mirror, "
                   "--dry-run and --root-key");
     if (force && !mirror) return fail(Code::kInvalid, "--force goes only with --mirror");
+    if (!every.empty() && !mirror) return fail(Code::kInvalid, "--every goes only with --mirror");
+    if (!every.empty()) TRY_VOID(parse_age(every, 'h'));
     if (root_key.empty() && !old_root_key.empty())
       return fail(Code::kInvalid,
                   "--old-root-key also needs --root-key, the root key of this cluster");
@@ -66,21 +70,26 @@ Task<Result<backup::Selection>> select_for_restore(StoreSession& session,
   co_return co_await backup::select(session.repository(), request.number, path);
 }
 
-Result<void> report_restore(Output& output, const backup::Selection& from,
-                            const backup::Restored& done, bool dry_run) {
+uint64_t age_of_backup(const backup::Manifest& manifest, WallTime now) {
+  return static_cast<uint64_t>(std::max<int64_t>(now.seconds() - manifest.taken.seconds(), 0));
+}
+
+Result<void> report_restore(Env& env, Output& output, const RestorePrinter& printer,
+                            const backup::Selection& from, const backup::Restored& done,
+                            bool dry_run) {
   const backup::Manifest& manifest = from.manifest;
-  output.object({{"backup", manifest.number},
-                 {"taken", utc(manifest.taken)},
-                 {"written", done.files},
-                 {"bytes", done.bytes},
-                 {"unchanged", done.unchanged},
-                 {"removed", done.removed},
-                 {"failed", done.failed},
-                 {"dry_run", dry_run}});
-  output.line(fmt::format("{}{} written ({}), {} unchanged, {} removed; from backup {} of {}",
-                          dry_run ? "without --dry-run: " : "", counted(done.files, "file"),
-                          size_in_words(done.bytes), done.unchanged, done.removed, manifest.number,
-                          utc(manifest.taken)));
+  const uint64_t age = age_of_backup(manifest, env.wall_now());
+  nlohmann::json summary{{"backup", manifest.number}, {"taken", utc(manifest.taken)},
+                         {"age_seconds", age},        {"written", done.files},
+                         {"bytes", done.bytes},       {"unchanged", done.unchanged},
+                         {"removed", done.removed},   {"locked", done.locked},
+                         {"failed", done.failed},     {"dry_run", dry_run}};
+  printer.summarise(summary);
+  output.object(summary);
+  output.line(fmt::format(
+      "{}{} written ({}), {} unchanged, {} removed; from backup {} of {}, {} old",
+      dry_run ? "without --dry-run: " : "", counted(done.files, "file"), size_in_words(done.bytes),
+      done.unchanged, done.removed, manifest.number, utc(manifest.taken), seconds_in_words(age)));
   if (done.failed > 0)
     return fail(done.first_failure,
                 "the restore is incomplete: {} failed; the same command goes on from here",
@@ -93,64 +102,101 @@ Result<void> report_restore(Output& output, const backup::Selection& from,
 Task<Result<void>> restore_into_directory(StoreSession& session, Output& output,
                                           BackupRestoreRequest request) {
   CO_TRY(selection, co_await select_for_restore(session, request));
-  const LocalRestoreOptions options{*request.into, request.versions, session.observer()};
+  RestorePrinter printer(output, "", false);
+  const LocalRestoreOptions options{*request.into, request.versions, request.settings,
+                                    session.observer(), printer.report()};
   CO_TRY(done, co_await restore_locally(session.repository(), selection, options));
-  co_return report_restore(output, selection, done, false);
+  co_return report_restore(session.repository().env(), output, printer, selection, done, false);
+}
+
+// A backup is one interval old when the next is due, and the next may take as long again.
+Result<void> check_standby_is_current(const BackupRestoreRequest& request,
+                                      const backup::Selection& from, WallTime now) {
+  if (!request.mirror || request.number) return {};
+  const uint64_t age = age_of_backup(from.manifest, now);
+  const uint64_t every = parse_age(request.every, 'h').value_or(0);
+  if (from.newer_incomplete == 0 && (every == 0 || age / 2 < every)) return {};
+  return fail(Code::kUnavailable,
+              "the standby is behind: backup {0} is {1} old, and the store has no newer complete "
+              "backup; check the backups of the primary, or accept this state with --backup {0}",
+              from.manifest.number, seconds_in_words(age));
+}
+
+// A path that ends with a slash means "into that directory". The root has no name to add.
+Result<std::string> target_of_restore(const BackupRestoreRequest& request,
+                                      const std::string& from) {
+  if (!request.to) return from;
+  return from == "/" ? created_remote_path(*request.to) : remote_destination(*request.to, from);
 }
 
 Task<Result<void>> restore_into_cluster(StoreSession& session, Context context,
                                         BackupRestoreRequest request) {
-  CO_TRY(to, request.to ? created_remote_path(*request.to) : "");
   CO_TRY(status, co_await context.client.cluster_status());
   CO_TRY(root, root_key_for_restore(request.root_key, status.settings.cluster));
   CO_TRY(old_root, root_key_for_restore(request.old_root_key, {}));
   CO_TRY(selection, co_await select_for_restore(session, request));
-  const nodes::SecretStore secrets(context.env, context.client, root);
-  const nodes::SecretStore old_secrets(context.env, context.client, old_root);
-  std::set<std::string> closed_keys;
-  const auto adapt_key = [&](backup::Record& record) {
-    metadata::Labels& labels = record.image.attributes.labels;
-    constexpr auto kKind = metadata::LabelKind::kXattr;
-    const nodes::StoredKey stored =
-        nodes::read_stored_key(find_label(labels, kKind, nodes::kRecordLabel).value_or(""));
-    const auto secret = old_secrets.open(record.name, stored).or_else([&] {
-      return secrets.open(record.name, stored);
-    });
-    if (!secret) return void(closed_keys.insert(record.name));
-    const nodes::AccessKey key{record.name, *secret};
-    set_label(labels, kKind, nodes::kRecordLabel,
-              text_of_key(with_public_half(context.env, key, secrets.adopted(key, stored))));
-  };
+  CO_TRY(to, target_of_restore(request, selection.path));
+  auto is_current = check_standby_is_current(request, selection, context.env.wall_now());
+  RestorePrinter printer(context.output, request.cluster, request.dry_run);
   const backup::RestoreOptions options{.to = to,
                                        .mirror = request.mirror,
                                        .force = request.force,
                                        .dry_run = request.dry_run,
                                        .users = !request.without_users,
-                                       .adapt_key = adapt_key,
-                                       .observer = session.observer()};
-  CO_TRY(done, co_await backup::restore(session.repository(), context.client, selection, options));
+                                       .settings = request.settings,
+                                       .saves_target = !request.no_snapshot,
+                                       .root_key = root,
+                                       .old_root_key = old_root,
+                                       .observer = session.observer(),
+                                       .report = printer.report()};
+  const auto done =
+      co_await backup::restore(session.repository(), context.client, selection, options);
+  const bool lacks_keys = done && done->unreadable_keys > 0;
   const std::string advice = fmt::format(
       "the secrets of {} open only with the root key of the old cluster; if this cluster has "
-      "another, repeat the restore "
-      "with both as --old-root-key and --root-key",
-      counted(closed_keys.size(), "access key"));
-  if (!closed_keys.empty() && secrets.has_root_key())
-    context.output.error({Code::kDenied, advice});
-  else if (!closed_keys.empty())
-    session.repository().options().notice(advice);
-  co_return report_restore(context.output, selection, done, request.dry_run);
+      "another, repeat the restore with both as --old-root-key and --root-key",
+      counted(done ? done->unreadable_keys : 0, "access key"));
+  if (lacks_keys && request.root_key.empty()) options.report.note(advice);
+  const auto reported =
+      done ? report_restore(context.env, context.output, printer, selection, *done, request.dry_run)
+           : fail(done.error());
+  printer.print_undo(to, request.mirror || request.settings);
+  CO_TRY_VOID(reported);
+  if (lacks_keys && !request.root_key.empty()) co_return fail(Code::kDenied, "{}", advice);
+  co_return is_current;
+}
+
+// With --every, the standby records each run, and so notices when the runs fail or stop.
+Task<Result<void>> restore_and_record(Context context, BackupRestoreRequest request) {
+  metadata::RecordBackupRun run{.name = std::string(procedures::kStandbyScheduleName)};
+  const bool records = !request.every.empty() && !request.dry_run;
+  if (records) {
+    for (const auto* path : {&request.path, &request.to})
+      if (*path) run.name += ':' + **path;
+    run.every_seconds = *parse_age(request.every, 'h');
+    const auto begun = co_await procedures::record_backup_run(context.client, run);
+    if (!begun && begun.error().is(Code::kInvalid)) co_return begun;
+  }
+  auto done = co_await with_store(
+      context.env, context.output, request.store,
+      [&](StoreSession& session) { return restore_into_cluster(session, context, request); });
+  if (!records) co_return done;
+  run.ended = true;
+  if (!done) run.failure = done.error().message;
+  const auto recorded = co_await procedures::record_backup_run(context.client, run);
+  if (done && !recorded)
+    co_return fail(recorded.error().in("the mirror is complete, but was not recorded"));
+  co_return done;
 }
 
 void run_backup_restore(Output& output, const BackupRestoreRequest& request) {
-  if (const auto sound = request.check(); !sound) return output.error(sound.error());
+  if (const auto valid = request.check(); !valid) return output.error(valid.error());
   if (request.into)
     return run_with_store(output, request.store, [&](StoreSession& session) {
       return restore_into_directory(session, output, request);
     });
   run_command(output, request.cluster, [&](Env& env, nodes::Client& client) {
-    return with_store(env, output, request.store, [&](StoreSession& session) {
-      return restore_into_cluster(session, {env, client, output}, request);
-    });
+    return restore_and_record({env, client, output}, request);
   });
 }
 
@@ -164,14 +210,20 @@ void add_backup_restore_command(CLI::App& backup, Output& output) {
       .option("PATH", request->path, "File or directory, by the path that it had (default: all)")
       .number("--backup", request->number,
               "Number of the backup (default: the newest that is complete)")
-      .option("--to", request->to, "Path in the cluster (default: the path that it had)")
+      .option("--to", request->to,
+              "Path in the cluster, or DIRECTORY/ (default: the path that it had)")
       .option("--into", request->into, "Local directory, instead of a cluster")
       .flag("--versions", request->versions, "With --into: also restore noncurrent versions")
       .flag("--mirror", request->mirror,
             "Also remove the files and versions that the backup lacks, as for a standby")
       .flag("--force", request->force,
             "With --mirror: also replace and remove files that no restore has written")
-      .flag("--dry-run", request->dry_run, "Only count the differences")
+      .option("--every", request->every,
+              "With --mirror: interval of the backups, such as 1d; warn when the standby is behind")
+      .flag("--settings", request->settings,
+            "Also restore users, and the settings of existing directories")
+      .flag("--no-snapshot", request->no_snapshot, "Take no snapshot of the target first")
+      .flag("--dry-run", request->dry_run, "Only count the files, and list the other changes")
       .flag("--without-users", request->without_users,
             "Leave users, access keys and their policies as they are")
       .option("--root-key", request->root_key,

@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <span>
 
-#include <fmt/format.h>
-
-#include "core/base/digest.h"
 #include "core/base/mutation.h"
+#include "core/namespace/api/images/restored_label.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "core/namespace/api/path.h"
@@ -26,15 +24,18 @@ struct ImagedDirectory {
 
 std::string seal_of_fingerprint(FileHandle file, const FileRow& row) {
   const InodeId id = row.identity(file).file;
-  return fmt::format("{:016x}",
-                     Digest().add(id.value).add(row.cuts).add(row.shown_length()).value());
+  return restored_seal(contents_at(id, row.cuts), row.shown_length());
+}
+
+Result<> check_reads_images(const Asker* asker) {
+  if (asker == nullptr) return {};
+  return fail(Code::kDenied, "user {} may not back up or restore files; ask an administrator",
+              shown(asker->user));
 }
 
 Result<ImagedDirectory> imaged_directory(const Tables& tables, const Asker* asker,
                                          std::span<const std::string_view> names) {
-  if (asker != nullptr)
-    return fail(Code::kDenied, "user {} may not back up or restore files; ask an administrator",
-                shown(asker->user));
+  TRY_VOID(check_reads_images(asker));
   ImagedDirectory at{
       .policy = tables.layout(kRootDirectory).policy.value_or(founding_layout(tables).policy)};
   for (const std::string_view name : names) {
@@ -45,6 +46,20 @@ Result<ImagedDirectory> imaged_directory(const Tables& tables, const Asker* aske
     at = {next->id, tables.layout(next->id).policy.value_or(at.policy)};
   }
   return at;
+}
+
+// A listing by id does not learn the inherited storage policy. It assumes the weakest policy, so
+// that each file's image names its own.
+Result<ImagedDirectory> directory_of_listing(const Tables& tables, const Asker* asker,
+                                             const ListQuery& query) {
+  if (!query.path.empty() || !query.directory) {
+    TRY(names, parse_path(query.path));
+    return imaged_directory(tables, asker, names);
+  }
+  TRY_VOID(check_reads_images(asker));
+  if (!tables.directory(query.directory))
+    return fail(Code::kNotFound, "there is no directory with the id {}", query.directory);
+  return ImagedDirectory{query.directory, *placement::Policy::parse("rep-1")};
 }
 
 void add_directory_image(const Tables& tables, InodeId id, bool exact, ImageFound& found) {
@@ -144,8 +159,8 @@ Result<ImageFound> find_image(const Tables& tables, const Asker* asker, const Im
 }
 
 Result<Listing> list_images(const Tables& tables, const Asker* asker, const ListQuery& query) {
-  TRY(names, parse_path(query.path));
-  TRY(directory, imaged_directory(tables, asker, names));
+  TRY(directory, directory_of_listing(tables, asker, query));
+  const bool by_id = query.path.empty();  // no ImageQuery could complete a partial image
   const size_t limit = std::clamp<size_t>(query.limit, 1, limits::kListPageMax);
   Listing out;
   size_t bytes = 0;
@@ -157,7 +172,9 @@ Result<Listing> list_images(const Tables& tables, const Asker* asker, const List
     listed.name = entry->name;
     listed.attributes.kind = entry->dentry.kind;
     listed.attributes.policy = directory.policy;
-    listed.image.push_back(image_of_entry(tables, directory, *entry, false));
+    listed.image.push_back(image_of_entry(tables, directory, *entry, by_id));
+    if (by_id && entry->dentry.kind == EntryKind::kDirectory)
+      listed.image.front().file = {directory.id, entry->dentry.id};
     bytes += listed.image.front().image.message_bytes();
   }
   return out;

@@ -10,9 +10,6 @@
 
 namespace dogfs::metadata {
 
-// On a restored file. Images leave it out.
-inline constexpr std::string_view kRestoredLabel = "s3.restored";
-
 // `file`: the row's own handle. Empty: no restore has written the file's present bytes.
 std::string fingerprint_of(FileHandle file, const FileRow& row);
 void set_fingerprint(FileHandle file, FileRow& row, std::string_view fingerprint);

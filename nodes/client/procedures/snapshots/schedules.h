@@ -3,11 +3,15 @@
 // Changes give kUnsupported below cluster version 18, and may give kUnknown.
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "nodes/client/client.h"
 
 namespace dogfs::procedures {
+
+// A standby records its mirrors like backups, under a name that begins with this word.
+inline constexpr std::string_view kStandbyScheduleName = "standby";
 
 // kNotFound, kPrecondition: the path is no directory; kInvalid.
 Task<Result<void>> schedule_snapshots(nodes::Client& client, metadata::ScheduleSnapshots schedule);

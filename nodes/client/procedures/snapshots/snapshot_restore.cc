@@ -4,17 +4,22 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "core/base/mutation.h"
 #include "core/env/env.h"
 #include "core/env/perform_all.h"
+#include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/posix/acl.h"
 #include "core/namespace/api/reserved_names.h"
-#include "core/namespace/api/schedules/dated_name.h"
+#include "nodes/client/byte_copy.h"
 #include "nodes/client/procedures/paths.h"
-#include "nodes/client/procedures/snapshots/name_pairs.h"
+#include "nodes/client/procedures/restoring/deep_paths.h"
+#include "nodes/client/procedures/restoring/name_pairs.h"
+#include "nodes/client/procedures/restoring/restore_target.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/transport/metadata_calls.h"
@@ -25,15 +30,12 @@ namespace {
 
 constexpr size_t kSnapshotCopiesAtOnce = 16;
 constexpr uint64_t kSnapshotCopyMemory = 128 * limits::kMiB;  // a copy may have to move its bytes
-constexpr int kDatedNameAttempts = 100;
+constexpr size_t kSnapshotNamesAtOnce = 1000;
 
-Result<void> check_restorable_path(std::string path) {
-  TRY_VOID(metadata::parse_path(path));
-  for (; path != "/"; path = parent_path(path))
-    if (metadata::is_bookkeeping(path))
-      return fail(Code::kInvalid, "{} holds the cluster's own records, which are not restored",
-                  metadata::shown(path));
-  return {};
+// The attributes of a copy: without the lock and the version id.
+metadata::InodeAttributes attributes_of_new_version(metadata::InodeAttributes attributes) {
+  erase_label(attributes.labels, metadata::LabelKind::kXattr, metadata::kVersionLabel);
+  return nodes::attributes_to_copy({.from = "/", .to = "/"}, std::move(attributes));
 }
 
 class SnapshotRestorer {
@@ -46,18 +48,23 @@ class SnapshotRestorer {
 
   Task<Result<SnapshotRestored>> run() {
     CO_TRY(top, co_await find_top());
+    CO_TRY(saved_parents, co_await parents_in_snapshot());
+    CO_TRY(parents,
+           co_await plan_parents(now_, rules_, request_.report, saved_parents, top.saved->image));
     inline_bytes_ = (co_await now_.put_parts().session.inline_bytes()).value_or(0);
-    if (top.now && request_.saves_target && !request_.dry_run) {
-      const std::string path = is_tree(top.now) ? request_.to : parent_path(request_.to);
-      CO_TRY(saved,
-             co_await create_dated_snapshot(
-                 env_, now_, {path, "before-restore", {}, metadata::SnapshotOrigin::kRestore}));
-      done_.saved = std::move(saved);
-      CO_TRY(sealed, co_await image_if_any(now_, request_.to));  // appended records count now
-      top.now = std::move(sealed);
+    if (top.present && request_.saves_target && !request_.dry_run) {
+      const std::string directory = top.has_directory() ? top.path : parent_path(top.path);
+      CO_TRY(saved, co_await save_target(now_, directory));
+      request_.report.saved(done_.saved.emplace(std::move(saved)));
+      CO_TRY(sealed, co_await live_entry_if_any(now_, top.path));  // appended records count now
+      top.present = std::move(sealed);
     }
-    if (!top.now && !request_.dry_run) CO_TRY_VOID(co_await make_parent(parent_path(request_.to)));
-    may_inherit_acls_ = !is_tree(top.then);
+    for (const auto& [path, image, is_missing] : parents) {
+      if (!is_missing) continue;
+      request_.report.compare(path, {nullptr, &image, &image});
+      CO_TRY_VOID(co_await write({.path = path, .image = image}));
+    }
+    may_inherit_acls_ = top.saves_file();
     co_await restore_all({std::move(top)});
     const bool is_idle = done_.files + done_.directories + done_.removed == 0 && !stopped_;
     if (done_.saved && is_idle && co_await nodes::delete_tree_snapshot(now_, done_.saved->number))
@@ -67,43 +74,60 @@ class SnapshotRestorer {
 
  private:
   using Found = std::optional<metadata::ImageFound>;
-  using Work = Task<Result<void>> (SnapshotRestorer::*)(NamePair&);
+  using Pair = NamePair<metadata::ImageFound>;
+  using Work = Task<Result<void>> (SnapshotRestorer::*)(Pair&);
+  using Change = Task<Result<void>> (SnapshotRestorer::*)(Pair&, std::string);
   struct FirstName {
     std::string path;
     metadata::FileHandle kept;  // its file, if that was not replaced
   };
 
-  static bool is_tree(const Found& found) { return found && found->image.is_directory; }
-  static bool has_links(const Found& file) {
-    return file && (file->partial || file->more_names > 0);
+  static bool has_links(const Found& file) { return file && file->more_names > 0; }
+
+  bool is_left_alone(std::string_view path) const {
+    if (holds_users(path)) return !request_.users || path == "/.users/root";
+    return metadata::is_bookkeeping(path);
   }
 
-  Task<Result<NamePair>> find_top() {
-    CO_TRY_VOID(check_restorable_path(request_.path));
-    CO_TRY_VOID(check_restorable_path(request_.to));
-    if (!metadata::is_at_or_below(request_.path, request_.snapshot.path))
-      co_return fail(Code::kInvalid, "snapshot {} has only {}; name a path in that directory",
-                     request_.snapshot.name, metadata::shown(request_.snapshot.path));
-    auto then = co_await image_at_path(*then_, request_.path);
-    if (!then) co_return fail(then.error().in("snapshot " + request_.snapshot.name));
-    CO_TRY(now, co_await image_if_any(now_, request_.to));
-    if (request_.path != request_.to && is_tree(now) && !then->image.is_directory)
+  Result<void> check_request() const {
+    if (request_.users &&
+        (!rules_.in_place() || request_.snapshot.origin != metadata::SnapshotOrigin::kRestore))
+      return fail(Code::kInvalid,
+                  "--users only undoes a restore: give a snapshot before-restore-* or "
+                  "before-mirror-*, and no --to");
+    for (std::string path : {request_.path, request_.to}) {
+      TRY_VOID(metadata::parse_path(path));
+      for (; path != "/"; path = parent_path(path))
+        if (is_left_alone(path))
+          return fail(Code::kInvalid, "{} holds the cluster's own records, which are not restored",
+                      metadata::shown(path));
+    }
+    if (metadata::is_at_or_below(request_.path, request_.snapshot.path)) return {};
+    return fail(Code::kInvalid, "snapshot {} has only {}; name a path in that directory",
+                request_.snapshot.name, metadata::shown(request_.snapshot.path));
+  }
+
+  Task<Result<Pair>> find_top() {
+    CO_TRY_VOID(check_request());
+    auto saved = co_await live_entry(*then_, request_.path);
+    if (!saved) co_return fail(saved.error().in("snapshot " + request_.snapshot.name));
+    CO_TRY(present, co_await live_entry_if_any(now_, request_.to));
+    Pair top{request_.to, *std::move(saved), std::move(present)};
+    if (!rules_.in_place() && top.has_directory() && top.saves_file())
       co_return fail(Code::kExists, "{} is a directory; give the whole path of the restored file",
                      metadata::shown(request_.to));
-    co_return NamePair{{request_.path, request_.to}, *std::move(then), std::move(now)};
+    co_return top;
   }
 
-  // In the old place the directories get their old modes, which may be all that protects a file.
-  Task<Result<void>> make_parent(std::string path) {
-    CO_TRY(found, co_await image_if_any(now_, path));
-    if (found) co_return Result<void>();
-    if (request_.path != request_.to) {
-      CO_TRY_VOID(co_await now_.make_directory(path, true, std::nullopt));
-      co_return Result<void>();
+  Task<Result<std::vector<metadata::EntryImage>>> parents_in_snapshot() {
+    std::vector<metadata::EntryImage> images;
+    for (std::string path = request_.path; path != "/";) {
+      path = parent_path(path);
+      CO_TRY(parent, co_await live_entry(*then_, path));
+      images.push_back(std::move(parent.image));
     }
-    CO_TRY_VOID(co_await make_parent(parent_path(path)));
-    CO_TRY(then, co_await image_at_path(*then_, path));
-    co_return co_await write({.path = path, .image = std::move(then.image)});
+    std::ranges::reverse(images);
+    co_return images;
   }
 
   Task<Result<void>> write(metadata::RestoreEntry entry) {
@@ -111,35 +135,43 @@ class SnapshotRestorer {
     co_return Result<void>();
   }
 
+  // Gives the change a path of the pair that is within the limits.
+  Task<Result<void>> apply(Change change, Pair& pair) {
+    if (request_.dry_run) co_return Result<void>();
+    co_return co_await deep_.reach(
+        {pair.path}, [&](const auto& paths) { return (this->*change)(pair, paths[0]); });
+  }
+
   // A name that has failed is left alone from then on.
-  Task<> attempt(Work work, NamePair& pair) {
+  Task<> attempt(Work work, Pair& pair) {
     if (stopped_) co_return;
     const auto outcome = co_await (this->*work)(pair);
     if (outcome) co_return;
-    pair.then.reset();
-    const Error error = outcome.error().in(metadata::shown(pair.paths.to));
+    pair.saved.reset();
+    const Error error = outcome.error().in(metadata::shown(pair.path));
     // Mutant M4603: a name that fails is skipped without a word.
     if (MUTANT("M4603")) co_return;
     if (done_.failures++ == 0) done_.failure = error;
     request_.on_failure(error);
     // One unreadable file must not keep the other files from being restored.
     if (error.is(Code::kUnknown) || error.is(Reason::kNoSnapshot) ||
-        (error.is(Code::kUnavailable) && !co_await image_if_any(now_, pair.paths.to)))
+        (error.is(Code::kUnavailable) && !co_await live_entry_if_any(now_, pair.path)))
       stopped_ = true;
   }
 
   // Removals come first, since they make room under a quota.
-  Task<> restore_all(std::vector<NamePair> pairs) {
-    co_await perform_all(env_, kSnapshotCopiesAtOnce, pairs.size(),
+  Task<> restore_all(std::vector<Pair> pairs) {
+    const bool is_deep = !pairs.empty() && DeepPaths::is_below_anchor(pairs.front().path);
+    co_await perform_all(env_, is_deep ? 1 : kSnapshotCopiesAtOnce, pairs.size(),
                          [&](size_t i) { return attempt(&SnapshotRestorer::clear, pairs[i]); });
-    std::vector<NamePair*> files;
-    for (NamePair& pair : pairs) {
-      if (!pair.then) continue;
-      if (is_tree(pair.then))
+    std::vector<Pair*> files;
+    for (Pair& pair : pairs) {
+      if (!pair.saved) continue;
+      if (pair.saves_directory())
         co_await attempt(&SnapshotRestorer::restore_directory, pair);
-      else if (has_links(pair.then) || has_links(pair.now))
+      else if (has_links(pair.saved) || has_links(pair.present))
         co_await attempt(&SnapshotRestorer::restore_link, pair);
-      else if (is_unchanged(pair) || crosses_groups(pair))
+      else if (is_deep || is_unchanged(pair) || crosses_groups(pair))
         co_await attempt(&SnapshotRestorer::restore_file, pair);
       else
         files.push_back(&pair);
@@ -152,130 +184,159 @@ class SnapshotRestorer {
   }
 
   // A guess that the copy is a transaction. Those of one directory would undo each other's rounds.
-  bool crosses_groups(const NamePair& pair) const {
+  bool crosses_groups(const Pair& pair) const {
     const nodes::Routes& routes = now_.put_parts().session.calls().routes();
-    return pair.then->image.length > inline_bytes_ &&
-           routes.group_of(slot_of(pair.then->file.file)) != now_.group_of(pair.paths.to);
+    return pair.saved->image.length > inline_bytes_ &&
+           routes.group_of(slot_of(pair.saved->file.file)) != now_.group_of(pair.path);
   }
 
-  Task<Result<void>> clear(NamePair& pair) {
-    const bool stays = pair.then ? is_tree(pair.then) == is_tree(pair.now) : !request_.removes;
-    if (!pair.now || stays) co_return Result<void>();
+  Task<Result<void>> clear(Pair& pair) {
+    const bool stays =
+        pair.saved ? pair.saves_directory() == pair.has_directory() : !request_.removes;
+    if (!pair.present || stays) co_return Result<void>();
     if (!request_.removes)
       co_return fail(Code::kExists, "the snapshot has a {} of this name; move the {} away",
-                     is_tree(pair.then) ? "directory" : "file",
-                     is_tree(pair.now) ? "directory" : "file");
-    if (!request_.dry_run) {
-      const auto removed = co_await now_.remove(pair.paths.to, is_tree(pair.now));
-      if (!removed && !removed.error().is(Code::kNotFound)) co_return fail(removed.error());
-    }
-    pair.now.reset();
+                     pair.saves_directory() ? "directory" : "file",
+                     pair.has_directory() ? "directory" : "file");
+    CO_TRY_VOID(co_await apply(&SnapshotRestorer::remove, pair));
+    request_.report.compare(pair.path, {&pair.present->image, nullptr, nullptr});
+    pair.present.reset();
     ++done_.removed;
-    request_.on_step(SnapshotRestore::Step::kRemoved, pair.paths.to);
+    request_.on_step(SnapshotRestore::Step::kRemoved, pair.path);
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> remove(Pair& pair, std::string path) {
+    const auto removed = co_await now_.remove(path, pair.has_directory(), holds_users(path));
+    if (!removed && !removed.error().is(Code::kNotFound)) co_return fail(removed.error());
     co_return Result<void>();
   }
 
   // The rights come before the files, and the times after them.
-  Task<Result<void>> restore_directory(NamePair& pair) {
-    CO_TRY_VOID(co_await complete(*then_, pair.paths.from, pair.then));
-    const metadata::EntryImage* now = pair.now ? &pair.now->image : nullptr;
-    auto wanted = directory_to_restore(pair.paths, pair.then->image, now);
+  Task<Result<void>> restore_directory(Pair& pair) {
+    const auto wanted = rules_.directory(pair.path, pair.saved->image, pair.present_image());
     if (!wanted.attributes.protection.default_acl.empty()) may_inherit_acls_ = true;
-    if (now == nullptr || now->attributes != wanted.attributes) {
-      CO_TRY_VOID(co_await write_directory(pair));
+    if (!has_settings(pair.present_image(), wanted)) {
+      CO_TRY_VOID(co_await apply(&SnapshotRestorer::write_directory, pair));
       note_restored(pair, done_.directories);
     }
-    for (NamePairs names(*then_, now_, pair); !stopped_;) {
-      CO_TRY(page, co_await names.next());
-      if (page.empty()) co_return co_await write_directory(pair);
-      co_await restore_all(std::move(page));
+    request_.report.compare(pair.path, {pair.present_image(), &wanted, pair.saved_image()});
+    CO_TRY_VOID(co_await deep_.visit(pair.path, [&] { return restore_entries(pair); }));
+    if (!stopped_) CO_TRY_VOID(co_await apply(&SnapshotRestorer::write_directory, pair));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> restore_entries(Pair& directory) {
+    LiveEntries saved(*then_, {}, rules_.saved_path(directory.path), LiveEntries::From::kStart,
+                      directory.saved->file.file);
+    NamePairs names(saved, now_, directory, {.new_names = request_.removes});
+    std::vector<Pair> page;
+    for (bool more = true; more && !stopped_;) {
+      CO_TRY(pair, co_await names.next());
+      more = pair.has_value();
+      if (more && !is_left_alone(pair->path) && !is_left_alone(rules_.saved_path(pair->path)))
+        page.push_back(*std::move(pair));
+      if (!more || page.size() == kSnapshotNamesAtOnce)
+        co_await restore_all(std::exchange(page, {}));
     }
     co_return Result<void>();
   }
 
   // Reads the directory again, because its settings may have changed during a long restore.
-  Task<Result<void>> write_directory(NamePair& pair) {
-    if (request_.dry_run) co_return Result<void>();
-    CO_TRY(found, co_await image_if_any(now_, pair.paths.to));
+  Task<Result<void>> write_directory(Pair& pair, std::string path) {
+    CO_TRY(found, co_await live_entry_if_any(now_, path));
     const metadata::EntryImage* now = found ? &found->image : nullptr;
-    auto wanted = directory_to_restore(pair.paths, pair.then->image, now);
+    auto wanted = rules_.directory(pair.path, pair.saved->image, now);
     const auto shown_time = [](const metadata::EntryImage& image) {
       return image.names_modified.value_or(image.modified);
     };
-    if (now != nullptr && now->attributes == wanted.attributes &&
-        now->modified == wanted.modified && shown_time(*now) == shown_time(wanted))
+    if (has_settings(now, wanted) && now->modified == wanted.modified &&
+        shown_time(*now) == shown_time(wanted))
       co_return Result<void>();
     if (now != nullptr && now->changed) wanted.changed = env_.wall_now();
-    co_return co_await write({.path = pair.paths.to, .image = std::move(wanted)});
+    co_return co_await write({.path = path, .image = std::move(wanted)});
   }
 
-  static Task<Result<void>> complete(nodes::Client& client, std::string path, Found& found) {
-    if (!found || !found->partial) co_return Result<void>();
-    CO_TRY(whole, co_await image_at_path(client, std::move(path)));
-    found = std::move(whole);
-    co_return Result<void>();
-  }
-
-  Task<Result<void>> restore_link(NamePair& pair) {
-    CO_TRY_VOID(co_await complete(*then_, pair.paths.from, pair.then));
-    CO_TRY_VOID(co_await complete(now_, pair.paths.to, pair.now));
-    const auto first = first_names_.find(pair.then->file);
+  Task<Result<void>> restore_link(Pair& pair) {
+    const auto first = first_names_.find(pair.saved->file);
     // Mutant M4604: each name of a file becomes a file of its own.
     if (first == first_names_.end() || MUTANT("M4604")) {
       // Two files of the snapshot must not stay one file.
-      if (!is_unchanged(pair) || !kept_.insert(pair.now->file).second) pair.now.reset();
+      if (is_unchanged(pair) && !kept_.insert(pair.present->file).second) pair.present.reset();
       CO_TRY_VOID(co_await restore_file(pair));
-      first_names_[pair.then->file] = {pair.paths.to,
-                                       pair.now ? pair.now->file : metadata::FileHandle()};
+      first_names_[pair.saved->file] = {
+          pair.path, is_unchanged(pair) ? pair.present->file : metadata::FileHandle()};
       co_return Result<void>();
     }
-    if (pair.now && pair.now->file == first->second.kept) {
+    if (pair.present && pair.present->file == first->second.kept) {
       ++done_.unchanged;
       co_return Result<void>();
     }
-    auto linked = co_await write({.path = pair.paths.to,
-                                  .step = metadata::RestoreStep::kLink,
-                                  .linked_path = first->second.path});
+    const auto link = [this](const DeepPaths::Paths& paths) {
+      return write(
+          {.path = paths[0], .step = metadata::RestoreStep::kLink, .linked_path = paths[1]});
+    };
+    Result<void> linked;
+    if (!request_.dry_run) linked = co_await deep_.reach({pair.path, first->second.path}, link);
     if (linked) note_restored(pair, done_.files);
     if (linked || !linked.error().is(Code::kPrecondition)) co_return linked;
     ++done_.separated_links;
     co_return co_await restore_file(pair);
   }
 
-  static bool is_unchanged(const NamePair& pair) {
-    return pair.now && is_restored(pair.paths, pair.then->image, pair.now->image);
+  metadata::InodeAttributes wanted_attributes(const Pair& file) const {
+    return attributes_of_new_version(rules_.file(file.path, file.saved->image.attributes));
   }
 
-  Task<Result<void>> restore_file(NamePair& pair) {
-    const metadata::EntryImage& image = pair.then->image;
+  // The ETag stands for the bytes: a restored file gets its source's ETag, and loses it by a write.
+  bool is_unchanged(const Pair& file) const {
+    if (!file.present) return false;
+    const auto wanted = wanted_attributes(file);
+    auto found = attributes_of_new_version(file.present->image.attributes);
+    found.accessed = wanted.accessed;
+    // Mutant M4602: a file with the same length and time counts as restored.
+    if (MUTANT("M4602")) found.labels = wanted.labels;
+    const auto facts = [](const metadata::EntryImage& image) {
+      return std::tie(image.type, image.device, image.target, image.length, image.modified);
+    };
+    return wanted == found && facts(file.saved->image) == facts(file.present->image);
+  }
+
+  Task<Result<void>> restore_file(Pair& pair) {
     if (is_unchanged(pair)) {
       ++done_.unchanged;
       co_return Result<void>();
     }
-    if (!request_.dry_run) {
-      co_await memory_.take(image.length);
-      const auto copied = co_await nodes::copy_from_snapshot(
-          now_, {.snapshot = request_.snapshot.number,
-                 .from = pair.paths.from,
-                 .to = pair.paths.to,
-                 .attributes = attributes_to_restore(pair.paths, image.attributes)});
-      memory_.give_back(image.length);
-      CO_TRY_VOID(copied);
-      CO_TRY_VOID(co_await correct_protection(pair));
-    }
-    done_.bytes += image.length;
+    CO_TRY_VOID(co_await apply(&SnapshotRestorer::copy, pair));
+    done_.bytes += pair.saved->image.length;
     note_restored(pair, done_.files);
     co_return Result<void>();
   }
 
+  Task<Result<void>> copy(Pair& pair, std::string path) {
+    nodes::SnapshotCopy request{.snapshot = request_.snapshot.number,
+                                .from = rules_.saved_path(pair.path),
+                                .to = path,
+                                .attributes = wanted_attributes(pair)};
+    if (exceeds_path_limits(request.from)) {
+      request.from.clear();
+      request.file = pair.saved->file;
+    }
+    co_await memory_.take(pair.saved->image.length);
+    const auto copied = co_await nodes::copy_from_snapshot(now_, std::move(request));
+    memory_.give_back(pair.saved->image.length);
+    CO_TRY_VOID(copied);
+    co_return co_await correct_protection(pair, path);
+  }
+
   // A copy that had to move its bytes is a put, which inherits ACLs and drops a capability.
-  Task<Result<void>> correct_protection(NamePair& pair) {
-    const metadata::InodeAttributes& wanted = pair.then->image.attributes;
+  Task<Result<void>> correct_protection(Pair& pair, std::string path) {
+    const metadata::InodeAttributes& wanted = pair.saved->image.attributes;
     if (!may_inherit_acls_ && wanted.protection.empty()) co_return Result<void>();
-    CO_TRY(found, co_await now_.attributes(pair.paths.to));
-    if (found.inode.protection == wanted.protection || found.modified != pair.then->image.modified)
+    CO_TRY(found, co_await now_.attributes(path));
+    if (found.inode.protection == wanted.protection || found.modified != pair.saved->image.modified)
       co_return Result<void>();
-    metadata::SetAttributes change{.path = pair.paths.to,
+    metadata::SetAttributes change{.path = path,
                                    .version = found.version(),
                                    .group = wanted.group,
                                    .mode = wanted.mode,
@@ -285,15 +346,20 @@ class SnapshotRestorer {
     co_return Result<void>();
   }
 
-  void note_restored(const NamePair& pair, uint64_t& count) const {
+  void note_restored(const Pair& pair, uint64_t& count) const {
     ++count;
-    request_.on_step(SnapshotRestore::Step::kRestored, pair.paths.to);
+    request_.on_step(SnapshotRestore::Step::kRestored, pair.path);
+    if (pair.saves_directory()) return;
+    const metadata::EntryImage wanted{.attributes = wanted_attributes(pair)};
+    request_.report.compare(pair.path, {pair.present_image(), &wanted, &wanted});
   }
 
   Env& env_;
   nodes::Client& now_;
   const std::unique_ptr<nodes::Client> then_;
   const SnapshotRestore request_;
+  const RestoreRules rules_{request_.path, request_.to, request_.removes, request_.settings};
+  DeepPaths deep_{env_, now_, request_.to, request_.dry_run};
   Budget memory_{env_, kSnapshotCopyMemory};
   std::map<metadata::FileHandle, FirstName> first_names_;  // by the files of the snapshot
   std::set<metadata::FileHandle> kept_;
@@ -309,18 +375,6 @@ Task<Result<SnapshotRestored>> restore_tree_snapshot(Env& env, nodes::Client& cl
                                                      SnapshotRestore request) {
   SnapshotRestorer restorer(env, client, std::move(request));
   co_return co_await restorer.run();
-}
-
-Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Client& client,
-                                                           metadata::CreateTreeSnapshot wanted) {
-  const std::string stem = metadata::dated_name(wanted.name, env.wall_now());
-  for (int attempt = 1;; ++attempt) {
-    wanted.name = attempt == 1 ? stem : fmt::format("{}-{}", stem, attempt);
-    const auto made = co_await nodes::create_tree_snapshot(client, wanted);
-    if (made) co_return metadata::TreeSnapshot{made->number, wanted.name, wanted.path};
-    if (!made.error().is(Code::kExists) || attempt == kDatedNameAttempts)
-      co_return fail(made.error().in("a snapshot of the present state has failed"));
-  }
 }
 
 }  // namespace dogfs::procedures

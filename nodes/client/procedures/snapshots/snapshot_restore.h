@@ -9,6 +9,7 @@
 #include <string>
 
 #include "nodes/client/client.h"
+#include "nodes/client/procedures/restoring/restore_report.h"
 
 namespace dogfs::procedures {
 
@@ -16,13 +17,16 @@ struct SnapshotRestore {
   enum class Step : uint8_t { kRestored, kRemoved };
 
   metadata::TreeSnapshot snapshot;
-  std::string path;  // at or below that of the snapshot
+  std::string path;  // the snapshot's directory, or a path in it
   std::string to;
-  bool removes = true;       // names that the snapshot lacks
-  bool saves_target = true;  // in a snapshot, which is deleted again if nothing had to change
+  bool removes = true;       // removes the names that the snapshot lacks
+  bool saves_target = true;  // takes a snapshot first, and keeps it if anything changes
   bool dry_run = false;
   std::function<void(Step, const std::string& path)> on_step = [](Step, const std::string&) {};
   std::function<void(const Error&)> on_failure = [](const Error&) {};
+  bool settings = false;  // existing directories also get their old settings
+  bool users = false;     // also users, access keys and policies; only to undo a restore
+  RestoreReport report = {};
 };
 
 struct SnapshotRestored {
@@ -41,9 +45,5 @@ struct SnapshotRestored {
 // Later failures are in the result. The restore goes on after them, unless the cluster is down.
 Task<Result<SnapshotRestored>> restore_tree_snapshot(Env& env, nodes::Client& client,
                                                      SnapshotRestore request);
-
-// Creates a snapshot whose name is `wanted.name` and the time. Gives its number, name and path.
-Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Client& client,
-                                                           metadata::CreateTreeSnapshot wanted);
 
 }  // namespace dogfs::procedures

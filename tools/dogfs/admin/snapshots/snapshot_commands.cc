@@ -9,7 +9,7 @@
 #include "core/env/env.h"
 #include "core/http/date.h"
 #include "core/namespace/api/schedules/dated_name.h"
-#include "nodes/client/procedures/snapshots/snapshot_restore.h"
+#include "nodes/client/procedures/restoring/restore_target.h"
 #include "nodes/client/snapshots/snapshot_parts.h"
 #include "nodes/health/schedules.h"
 #include "tools/dogfs/cli/text/entry_text.h"

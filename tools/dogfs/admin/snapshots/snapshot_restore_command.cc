@@ -7,9 +7,9 @@
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "tools/dogfs/admin/snapshots/snapshot_commands.h"
 #include "tools/dogfs/cli/text/entry_text.h"
-#include "tools/dogfs/cli/text/shell_word.h"
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_path.h"
+#include "tools/dogfs/transfer/restore_printer.h"
 
 namespace dogfs::tool {
 namespace {
@@ -22,11 +22,14 @@ struct SnapshotRestoreRequest {
   bool keep_new = false;
   bool remove = false;
   bool no_snapshot = false;
+  bool settings = false;
+  bool users = false;
   bool dry_run = false;
   bool verbose = false;
 };
 
-void print_snapshot_restored(Output& output, const procedures::SnapshotRestore& asked,
+void print_snapshot_restored(Output& output, const RestorePrinter& printer,
+                             const procedures::SnapshotRestore& asked,
                              const procedures::SnapshotRestored& done) {
   nlohmann::json row{{"to", asked.to},
                      {"files", done.files},
@@ -36,15 +39,13 @@ void print_snapshot_restored(Output& output, const procedures::SnapshotRestore& 
                      {"same", done.unchanged},
                      {"separated_links", done.separated_links},
                      {"failures", done.failures}};
-  if (done.saved) row["saved"] = {{"path", done.saved->path}, {"name", done.saved->name}};
+  printer.summarise(row);
   output.object(row);
   output.line(fmt::format(
       "{} {} ({}) and {}; {} removed, {} unchanged", asked.dry_run ? "would restore" : "restored",
       counted(done.files, "file"), size_in_words(done.bytes),
       counted(done.directories, "directory", "directories"), done.removed, done.unchanged));
-  if (done.saved)
-    output.line(printable(fmt::format("to undo this: dogfs snapshot restore {} {}",
-                                      as_shell_word(asked.to), done.saved->name)));
+  printer.print_undo(asked.to, asked.settings);
   if (done.separated_links > 0)
     output.note(fmt::format("the target allows no hard links, so copies stand for {}",
                             counted(done.separated_links, "link")));
@@ -64,6 +65,7 @@ Task<Result<void>> restore_snapshot_as_asked(Context context, SnapshotRestoreReq
     output.object({{verb, changed}});
     output.line(fmt::format("{} {}", verb, printable(changed)));
   };
+  RestorePrinter printer(output, request.cluster, request.dry_run);
   const procedures::SnapshotRestore asked{
       .snapshot = snapshot,
       .path = path,
@@ -72,9 +74,13 @@ Task<Result<void>> restore_snapshot_as_asked(Context context, SnapshotRestoreReq
       .saves_target = !request.no_snapshot,
       .dry_run = request.dry_run,
       .on_step = print_step,
-      .on_failure = [&](const Error& error) { output.error(error); }};
+      .on_failure = [&](const Error& error) { output.error(error); },
+      .settings = request.settings,
+      .users = request.users,
+      .report = printer.report()};
   CO_TRY(done, co_await procedures::restore_tree_snapshot(context.env, context.client, asked));
-  print_snapshot_restored(output, asked, done);
+  printer.saved = done.saved;
+  print_snapshot_restored(output, printer, asked, done);
   if (!done.failure) co_return Result<void>();
   co_return fail(done.failure->code,
                  "the restore is incomplete after {}; run the command again to continue",
@@ -94,6 +100,8 @@ void add_snapshot_restore_command(CLI::App& snapshot, Output& output) {
             "Keep files that the snapshot lacks [default with --to]")
       .flag("--delete", request->remove,
             "Remove files that the snapshot lacks [default without --to]")
+      .flag("--settings", request->settings, "Also give existing directories their old settings")
+      .flag("--users", request->users, "Also restore users and keys, to undo a backup's restore")
       .flag("--no-snapshot", request->no_snapshot, "Take no snapshot of the target first")
       .flag("-n,--dry-run", request->dry_run, "Only list the changes")
       .flag("-v,--verbose", request->verbose, "Name each change");

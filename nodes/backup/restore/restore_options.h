@@ -1,0 +1,31 @@
+#pragma once
+// The options of a restore into a cluster, and the pair of a backup's record and a cluster's entry
+// that its parts work on. Plain values.
+
+#include <string>
+
+#include "nodes/backup/crew.h"
+#include "nodes/backup/store/format.h"
+#include "nodes/client/procedures/restoring/name_pairs.h"
+#include "nodes/client/procedures/restoring/restore_report.h"
+#include "nodes/gateway/auth/users_secret.h"
+
+namespace dogfs::backup {
+
+using RecordPair = procedures::NamePair<Record>;
+
+struct RestoreOptions {
+  std::string to = {};  // empty: the path that the entry had
+  bool mirror = false;  // restores all settings, and removes the entries that the backup lacks
+  bool force = false;   // a mirror may replace and remove files that no restore has written
+  bool dry_run = false;
+  bool users = true;                   // false: users, access keys and policies are left alone
+  bool settings = false;               // existing directories get their saved settings
+  bool saves_target = true;            // takes a snapshot before it changes an existing target
+  nodes::AccessKey root_key = {};      // of the target cluster; it encrypts users' secrets
+  nodes::AccessKey old_root_key = {};  // of the saved cluster
+  Observer observer = {};
+  procedures::RestoreReport report = {};
+};
+
+}  // namespace dogfs::backup

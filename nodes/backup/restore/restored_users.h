@@ -1,0 +1,43 @@
+#pragma once
+// RestoredUsers: decides which users, groups, access keys and policies a restore changes, and
+// encrypts the keys' secrets for the target's root key. It never replaces a secret that it cannot
+// read, or a record that gives the caller access. Owned by a restore; its arguments outlive it.
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "nodes/backup/restore/restore_options.h"
+#include "nodes/gateway/auth/root_key/secret_store.h"
+
+namespace dogfs::backup {
+
+class RestoredUsers {
+ public:
+  RestoredUsers(Env& env, nodes::Client& client, const RestoreOptions& options);
+
+  // Finds the caller's own records. Call it first.
+  Task<Result<void>> find_caller();
+
+  // The pairs below are files for which procedures::holds_users() is true.
+  // Changes the saved record of an access key so that the key works in the target.
+  void adapt_key(RecordPair& record);
+  // Whether the present record belongs to the caller, or to a standby's own user.
+  bool keeps(const RecordPair& record) const;
+  // Whether both sides describe the same user, key, group or policy, not just the same name.
+  static bool has_same_subject(const RecordPair& record);
+
+  // The saved access keys whose secrets no given root key decrypts, and that the target lacks.
+  size_t unreadable_keys() const { return unreadable_keys_.size(); }
+
+ private:
+  Env& env_;
+  const RestoreOptions& options_;
+  nodes::UsersRecords records_;
+  const nodes::SecretStore secrets_;
+  const nodes::SecretStore old_secrets_;
+  std::set<std::string> callers_paths_;
+  std::set<std::string> unreadable_keys_;
+};
+
+}  // namespace dogfs::backup

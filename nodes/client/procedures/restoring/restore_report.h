@@ -1,0 +1,43 @@
+#pragma once
+// RestoreReport: tells the caller of a restore about every change other than a file's content:
+// settings, rights and users. A dry run reports the same changes. Owned by the caller.
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "core/namespace/api/images/entry_image.h"
+#include "core/namespace/api/snapshots/tree_snapshots.h"
+
+namespace dogfs::procedures {
+
+struct SettingChange {
+  std::string path;
+  std::string setting;  // "mode", "lifecycle", "user"
+  std::string present;  // both values are text; empty: not set
+  std::string saved;
+  bool kept = false;  // the saved value is not applied
+};
+
+struct RestoreReport {
+  std::function<void(const SettingChange&)> change = [](const SettingChange&) {};
+  std::function<void(const std::string&)> note = [](const std::string&) {};
+  // Called before the first change, with the snapshot that undoes the restore.
+  std::function<void(const metadata::TreeSnapshot&)> saved = [](const metadata::TreeSnapshot&) {};
+  // Names the user in the record of an access key. The record itself is never reported.
+  std::function<std::string(std::string_view)> key_holder = {};
+
+  // Null: the entry does not exist in that state.
+  struct States {
+    const metadata::EntryImage* present;
+    const metadata::EntryImage* wanted;  // after the restore
+    const metadata::EntryImage* saved;
+  };
+  // Reports the differences. The rights of a new or removed entry do not count as a change.
+  void compare(const std::string& path, const States& states) const;
+  // Warns if a bucket's present policy or ACL may let more users read the restored files.
+  void compare_bucket_access(const std::string& path, const metadata::EntryImage& wanted,
+                             const metadata::EntryImage& original) const;
+};
+
+}  // namespace dogfs::procedures

@@ -1,0 +1,85 @@
+#include "nodes/client/procedures/restoring/restore_target.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "core/base/mutation.h"
+#include "core/env/env.h"
+#include "core/namespace/api/path.h"
+#include "core/namespace/api/schedules/dated_name.h"
+#include "nodes/client/procedures/paths.h"
+#include "nodes/client/procedures/restoring/live_entries.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
+
+namespace dogfs::procedures {
+namespace {
+
+constexpr int kDatedNameAttempts = 100;
+
+}  // namespace
+
+Task<Result<std::vector<TargetParent>>> plan_parents(nodes::Client& client, RestoreRules rules,
+                                                     RestoreReport report,
+                                                     std::vector<metadata::EntryImage> saved,
+                                                     metadata::EntryImage& top) {
+  CO_TRY(names, metadata::parse_path(rules.to));
+  const metadata::EntryImage plain{.is_directory = true,
+                                   .modified = client.put_parts().env.wall_now()};
+  std::vector<TargetParent> parents;
+  std::vector<metadata::EntryImage> images;
+  std::string path = "/";
+  for (size_t depth = 0; depth < names.size(); path = path_below(path, names[depth++])) {
+    CO_TRY(found, co_await live_entry_if_any(client, path));
+    if (found && !found->image.is_directory)
+      co_return fail(Code::kPrecondition, "{} is not a directory; move the file away",
+                     metadata::shown(path));
+    images.push_back(found ? found->image : rules.in_place() ? saved[depth] : plain);
+    // Mutant M6711: a missing parent returns without its mode.
+    parents.push_back({path, !found && MUTANT("M6711") ? plain : images.back(), !found});
+  }
+  if (parents.size() > 1)
+    report.compare_bucket_access(parents[1].path, images[1], saved.size() > 1 ? saved[1] : top);
+  if (keep_private(top, saved, images))
+    report.note(fmt::format(
+        "{} gets the mode {:03o}, because the directories above it let in more users than before",
+        metadata::shown(rules.to), *top.attributes.mode));
+  co_return parents;
+}
+
+Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::string directory,
+                                                 bool is_routine) {
+  const metadata::CreateTreeSnapshot wanted{.path = directory,
+                                            .name = is_routine ? "before-mirror" : "before-restore",
+                                            .origin = metadata::SnapshotOrigin::kRestore};
+  // Deleting comes first, so that a full list of snapshots cannot stop a standby.
+  // Mutant M6715: the snapshots of a standby pile up.
+  if (is_routine && !MUTANT("M6715")) {
+    CO_TRY(all, co_await nodes::list_tree_snapshots(client));
+    for (const metadata::TreeSnapshot& old : all) {
+      if (old.origin != wanted.origin || old.path != directory ||
+          !old.name.starts_with(wanted.name))
+        continue;
+      const auto deleted = co_await nodes::delete_tree_snapshot(client, old.number);
+      if (!deleted && !deleted.error().is(Code::kNotFound)) co_return fail(deleted.error());
+    }
+  }
+  auto saved = co_await create_dated_snapshot(client.put_parts().env, client, wanted);
+  if (!saved) saved.error().message += "; --no-snapshot restores without that snapshot";
+  co_return saved;
+}
+
+Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Client& client,
+                                                           metadata::CreateTreeSnapshot wanted) {
+  const std::string stem = metadata::dated_name(wanted.name, env.wall_now());
+  for (int attempt = 1;; ++attempt) {
+    wanted.name = attempt == 1 ? stem : fmt::format("{}-{}", stem, attempt);
+    const auto made = co_await nodes::create_tree_snapshot(client, wanted);
+    if (made) co_return metadata::TreeSnapshot{made->number, wanted.name, wanted.path};
+    if (!made.error().is(Code::kExists) || attempt == kDatedNameAttempts)
+      co_return fail(made.error().in("a snapshot of the present state has failed"));
+  }
+}
+
+}  // namespace dogfs::procedures

@@ -1,0 +1,37 @@
+#pragma once
+// The steps before a restore from a tree snapshot or a backup changes anything: it plans the
+// directories above its target, and takes the snapshot that undoes it. For administrators.
+
+#include <string>
+#include <vector>
+
+#include "nodes/client/client.h"
+#include "nodes/client/procedures/restoring/restore_report.h"
+#include "nodes/client/procedures/restoring/restore_rules.h"
+
+namespace dogfs::procedures {
+
+struct TargetParent {
+  std::string path;
+  metadata::EntryImage image;  // as it is, or as the restore has to make it
+  bool is_missing = false;
+};
+
+// The directories above `rules.to`, from "/" down. `saved` has those above `rules.from`; a restore
+// in place gives their images to missing parents. Narrows the mode of `top`, the restored entry, if
+// the parents would protect it less than before. kPrecondition: a parent is a file.
+Task<Result<std::vector<TargetParent>>> plan_parents(nodes::Client& client, RestoreRules rules,
+                                                     RestoreReport report,
+                                                     std::vector<metadata::EntryImage> saved,
+                                                     metadata::EntryImage& top);
+
+// Takes a snapshot `before-restore-…` of the directory. If `is_routine`, the name is
+// `before-mirror-…`, and the directory's earlier snapshots with that name are deleted.
+Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::string directory,
+                                                 bool is_routine = false);
+
+// Creates a snapshot whose name is `wanted.name` and the time. Gives its number, name and path.
+Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Client& client,
+                                                           metadata::CreateTreeSnapshot wanted);
+
+}  // namespace dogfs::procedures

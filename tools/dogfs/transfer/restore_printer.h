@@ -1,0 +1,40 @@
+#pragma once
+// RestorePrinter: prints the settings, rights and users that a restore changes or keeps, and the
+// command that undoes it. For `dogfs snapshot restore` and `dogfs backup restore`, which own it.
+
+#include <optional>
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "nodes/client/procedures/restoring/restore_report.h"
+#include "tools/dogfs/cli/output.h"
+
+namespace dogfs::tool {
+
+class RestorePrinter {
+ public:
+  // `cluster` is the command's --cluster, or empty.
+  RestorePrinter(Output& output, std::string cluster, bool dry_run);
+
+  // The printer outlives the report.
+  procedures::RestoreReport report();
+  // Adds the number of changes and the snapshot to the restore's summary.
+  void summarise(nlohmann::json& summary) const;
+  // `settings`: the restore may have replaced settings, so the undo has to restore them, too.
+  void print_undo(const std::string& target, bool settings) const;
+
+  std::optional<metadata::TreeSnapshot> saved;  // of the target, before the restore
+
+ private:
+  void print(const procedures::SettingChange& change);
+
+  Output& output_;
+  const std::string cluster_;
+  const bool dry_run_;
+  size_t changes_ = 0;
+  bool changes_root_ = false;
+  bool changes_users_ = false;
+};
+
+}  // namespace dogfs::tool
