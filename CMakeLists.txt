@@ -264,6 +264,8 @@ dogfs_script_test(mount_databases_test tests/mount/databases_test.py    ${progra
 dogfs_script_test(backup_test          tests/backup/backup_test.py      ${program})
 dogfs_script_test(backup_surroundings_test tests/backup/surroundings_test.py ${program})
 dogfs_script_test(restored_cluster_test tests/backup/restored_cluster_test.py ${program})
+dogfs_script_test(restore_test         tests/backup/restore_test.py     ${program})
+dogfs_script_test(backup_stores_test   tests/backup/stores_test.py      ${program})
 dogfs_script_test(rules_table_test     tests/rules/table_test.py        ${program} --quick)
 dogfs_script_test(snapshots_test       tests/snapshots/interfaces_test.py ${program})
 dogfs_script_test(snapshot_pgbench_test tests/snapshots/pgbench_test.py ${program})
