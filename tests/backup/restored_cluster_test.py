@@ -1,4 +1,5 @@
-"""A secure, encrypted cluster with every kind of file is backed up, deleted and restored.
+"""A secure, encrypted cluster with every kind of file is backed up, deleted and restored. Another
+fails over to its standby and back, by the commands that the manual prints.
 
     python3 tests/backup/restored_cluster_test.py PROGRAM
 
@@ -11,12 +12,20 @@ import base64
 import json
 import os
 import pathlib
+import re
 import shutil
+import subprocess
 import unittest
 
 from every_kind import fill, mounted, s3, seen_by_s3, seen_in_directory
 
 GROUPS = os.environ.get("DOGFS_TEST_GROUPS", "1")
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "tools/manual"
+
+
+def printed_scripts(page, heading):
+    section = (MANUAL / page).read_text().split(f"# {heading}\n")[1].split("\n## ")[0]
+    return re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
 
 
 @unittest.skipIf(mounted.why_no_mounts(), mounted.why_no_mounts())
@@ -90,6 +99,67 @@ class RestoredCluster(mounted.MachineCase):
                         variables=self.variables)
         self.assertEqual(seen_in_directory(self.safe.place / "home", False),
                          seen_in_directory(new.mounts[0].directory / "home", False))
+
+    def operator(self, primary, standby):
+        """Returns a function that runs a script of the manual, and gives its output."""
+        place = self.safe.place
+        variables = self.variables | {"STORE": f"{place}/store", "NEW_STORE": f"{place}/new-store"}
+        for name, cluster in ("primary", primary), ("standby", standby):
+            shutil.copy(cluster.directory / "recovery.json", place / f"{name}.json")
+            variables[name.upper()] = str(cluster.directory)
+
+        def perform(script):
+            done = subprocess.run(
+                ["sh", "-exc", 'dogfs() { "$0" "$@"; }\n' + script, mounted.PROGRAM], cwd=place,
+                env=self.safe.environment | variables, capture_output=True, text=True, check=False,
+                timeout=mounted.PATIENCE)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            return done.stdout + done.stderr
+
+        return perform
+
+    def test_the_runbooks_failover_and_the_way_back(self):
+        (follow,) = printed_scripts("data/standby.md", "A standby cluster")
+        finish, protect = printed_scripts("runbook.md", "Fail over to the standby")
+        catch_up, hand_back = printed_scripts("runbook.md", "Return to the primary")
+        (primary, alice), standby = self.filled(), self.secure_cluster()
+        leaver, on_call = primary.add_user("leaver", "admin"), standby.add_user("on-call", "admin")
+        perform = self.operator(primary, standby)
+        hold = {"x-amz-object-lock-legal-hold": "ON"}
+        s3(primary.s3(), "PUT", "/cases", headers={"x-amz-bucket-object-lock-enabled": "true"})
+        case = s3(primary.s3(), "PUT", "/cases/a/b", b"case", hold).headers["x-amz-version-id"]
+        perform(follow)
+        s3(primary.s3(), "PUT", "/cases/a/b?legal-hold",
+           b"<LegalHold><Status>OFF</Status></LegalHold>")
+        s3(primary.s3(), "DELETE", "/cases/a/b?versionId=" + case)
+        self.assertIn("is locked by a legal hold", perform(follow))
+        standby.dogfs("backup", "restore", self.safe.place / "store", "--mirror", "--force",
+                      key=on_call)  # neither the missing root keys nor --force lock anybody out
+        standby.dogfs("cat", "/alices/own", key=alice)
+        primary.dogfs("put", "-", "/home/unsaved", given=b"unsaved")
+
+        perform(finish + protect)
+        s3(standby.s3(alice), "PUT", "/alices/own", b"OF ALICE")
+        for key in "vault/retained", "vault/held", "photos/dog":
+            s3(standby.s3(on_call), "PUT", "/" + key, b"new")
+        standby.dogfs("mv", "/home/large", "/home/renamed")
+        standby.dogfs("admin", "user", "remove", "leaver")
+
+        printed = perform(catch_up)
+        # The standby has encrypted the log, which is older than the primary's encryption.
+        moved = len(b"case" + b"OF ALICE" + 3 * b"new" + b"a record\n")
+        self.assertIn(f"written ({moved} bytes)", printed)
+        saved = re.search(r"before-restore-\S+", printed)[0]
+        self.assertEqual(primary.dogfs("cat", "--snapshot", saved, "/home/unsaved"), b"unsaved")
+        standby.dogfs("rm", "/home/empty")
+        wanted = self.seen(standby)
+        self.assertEqual(perform(hand_back).count("written (0 bytes)"), 2)
+        for cluster in primary, standby:
+            self.assert_same(self.seen(cluster), wanted)
+            self.assert_denied(cluster.run("ls", "/", key=leaver))
+            for key in alice, on_call:
+                self.assertEqual(s3(cluster.s3(key), "GET", "/alices/own").body, b"OF ALICE")
+                cluster.dogfs("cat", "/alices/own", key=key)
 
     def test_equal_files_that_were_linked_later_are_separated(self):
         """restic 836"""

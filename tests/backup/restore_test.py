@@ -1,0 +1,184 @@
+"""The rules that restores from snapshots and from backups share, and those of a standby.
+
+    python3 tests/backup/restore_test.py PROGRAM [-k NAME]
+"""
+
+import json
+import os
+import shlex
+import unittest
+
+from every_kind import SETTINGS, VERSIONING, mounted, s3
+
+
+def changes(rows, verb="change"):
+    return {(row[verb], row["setting"]): (row["present"], row["restored"])
+            for row in rows if verb in row}
+
+
+class Restores(mounted.MachineCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = mounted.LocalCluster()
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up(*mounted.SMALL, "--secure", "--gateway")
+        cls.cluster.environment["DOGFS_BACKUP_KEY_FILE"] = "key"
+        cls.dogfs, cls.rows = cls.cluster.dogfs, cls.cluster.rows
+        cls.dogfs("backup", "key", "key")
+        cls.guest = cls.cluster.add_user("guest", "readonly")
+
+    def setUp(self):
+        self.store = "b" + os.urandom(4).hex()
+        self.top, self.standby = "/" + self.store, f"/{self.store}-standby"
+        self.mirror = ("backup", "restore", self.store, "--mirror", "--to", self.standby)
+        self.put("/home/notes/diary", b"old")
+
+    def put(self, name, data):
+        self.dogfs("mkdir", "-p", os.path.dirname(self.top + name))
+        self.dogfs("put", "-", self.top + name, given=data)
+
+    def save(self, below=""):
+        """Returns the commands that restore the backup and the snapshot, and remove nothing."""
+        path = self.top + below
+        self.dogfs("backup", path, self.store)
+        self.dogfs("snapshot", "create", path, "s")
+        return ("backup", "restore", self.store), ("snapshot", "restore", path, "s", "--keep-new")
+
+    def follow(self, *options):
+        self.dogfs("backup", self.top, self.store)
+        return self.rows(*self.mirror, *options)[-1]
+
+    def undo(self, printed):
+        self.dogfs(*shlex.split(printed.decode().split("to undo this: dogfs ")[1]))
+
+    def assert_private(self, path):
+        self.dogfs("cat", path)
+        self.assert_denied(self.cluster.run("cat", path, key=self.guest))
+
+    def test_deleted_settings_return_only_on_request_and_are_undone(self):
+        signer = self.cluster.s3()
+        for name, document in SETTINGS.items():
+            s3(signer, "PUT", f"{self.top}?{name}", document.replace("photos", self.store).encode())
+        restores = self.save()
+        for name in SETTINGS:
+            s3(signer, "DELETE", f"{self.top}?{name}")
+
+        def statuses():
+            return {signer.ask("GET", f"{self.top}?{name}").status for name in SETTINGS}
+
+        for restore in restores:
+            rows = self.rows(*restore)
+            self.assertEqual((changes(rows), statuses()), ({}, {404}))
+            plan = changes(self.rows(*restore, "--settings", "--dry-run"))
+            self.assertEqual(plan, changes(rows, "keep"))
+            self.assertIn((self.top, "bucket policy"), plan)
+            self.put("/home/notes/diary", b"new")
+            printed = self.dogfs(*restore, "--settings")
+            self.assertEqual(printed.count(b"change "), len(plan))
+            mounted.eventually(lambda: statuses() == {200}, "the restored settings")
+            self.undo(printed)
+            mounted.eventually(lambda: statuses() == {404}, "the undone settings")
+            self.assertEqual(self.dogfs("cat", self.top + "/home/notes/diary"), b"new")
+
+    def test_changed_modes_are_printed_and_expose_no_newer_file(self):
+        home, diary = self.top + "/home", self.top + "/home/notes/diary"
+        self.dogfs("chmod", "755", home)
+        self.dogfs("chmod", "600", diary)
+        for restore in self.save():
+            self.dogfs("chmod", "700", home)
+            self.dogfs("chmod", "666", diary)
+            self.put("/home/secret", b"new")
+            for options in ("--dry-run",), ():
+                rows = self.rows(*restore, *options)
+                self.assertEqual(changes(rows), {(diary, "mode"): ("666", "600")})
+                self.assertEqual(changes(rows, "keep"), {(home, "mode"): ("700", "755")})
+            self.assert_private(home + "/secret")
+
+    def test_a_tree_stays_as_private_as_its_parent_made_it(self):
+        home = self.top + "/home"
+        self.dogfs("chmod", "700", home)
+        for restore in self.save("/home/notes"):
+            for is_made_again in False, True:
+                self.dogfs("rm", "-r", home)
+                if is_made_again:
+                    self.dogfs("mkdir", home)
+                self.dogfs(*restore)
+                self.assert_private(home + "/notes/diary")
+            self.dogfs(*restore, "--to", f"{self.top}/{restore[0]}/")
+            self.assert_private(f"{self.top}/{restore[0]}/notes/diary")
+        (local := self.cluster.place / "open").mkdir()
+        local.chmod(0o755)
+        for into, closed in (local, "diary"), (local / "new", "new"):
+            self.dogfs("backup", "restore", self.store, "--into", into)
+            self.assertEqual((local / closed).stat().st_mode & 0o7077, 0)
+
+    def test_a_removed_user_returns_only_on_request_and_is_undone(self):
+        key = self.cluster.add_user("leaver", "readonly")
+        self.dogfs("backup", "/", self.store)
+        self.dogfs("admin", "user", "remove", "leaver")
+        rows = self.rows("backup", "restore", self.store)
+        self.assertIn(("/.users/users/leaver", "user"), changes(rows, "keep"))
+        for request in "--settings", "/.users":
+            self.assert_denied(self.cluster.run("ls", self.top, key=key))
+            printed = self.dogfs("backup", "restore", self.store, request)
+            self.assertRegex(printed.decode(), f"change access key .*{key.access_key}.* of leaver")
+            self.dogfs("ls", self.top, key=key)
+            self.undo(printed)
+        self.assert_denied(self.cluster.run("ls", self.top, key=key))
+        self.dogfs("ls", self.top, key=self.guest)
+
+    def test_a_mirror_adopts_only_equal_bytes_and_keeps_one_routine_snapshot(self):
+        self.follow()
+        copy = self.standby + "/home/notes/diary"
+        self.dogfs("put", "-", copy, given=b"old")
+        self.assertEqual(self.follow()["bytes"], 0)
+        self.dogfs("put", "-", copy, given=b"odd")
+        self.assert_fails(self.cluster.run(*self.mirror), 4, "--force")
+        forced = self.follow("--force")["saved"]["name"]
+        for data in b"one", b"two":
+            self.put("/home/notes/diary", data)
+            routine = self.follow()["saved"]["name"]
+        self.assertNotIn("saved", self.follow())
+        self.assertEqual([row["name"] for row in self.rows("snapshot", "list", self.standby)
+                          if row["path"] == self.standby], [forced, routine])
+        self.assertEqual(self.dogfs("cat", "--snapshot", forced, copy), b"odd")
+
+    def test_a_standby_says_that_it_is_behind(self):
+        self.follow("--every", "1d")
+        late = (*self.mirror, "--every", "1s")
+        mounted.eventually(lambda: self.cluster.run(*late).returncode == 6, "an old backup")
+        self.assertIn("the standby is behind", json.dumps(self.rows("snapshot", "schedule")))
+        self.dogfs(*late, "--backup", 1)
+        self.dogfs("snapshot", "schedule", "--remove-backup", "standby:" + self.standby)
+
+    def test_trees_beyond_the_path_limits_are_mirrored_and_undone(self):
+        s3(self.cluster.s3(), "PUT", self.top + "?versioning", VERSIONING)
+        levels = ("/" + "n" * 250) * 15
+
+        def move(top, down):
+            paths = [top + "/a", f"{top}/b{levels}/a"]
+            self.dogfs("mv", *(paths if down else reversed(paths)))
+
+        def assert_standby_has(name):
+            move(self.standby, False)
+            self.assertEqual(self.dogfs("cat", f"{self.standby}/a{levels}/*"), name)
+            move(self.standby, True)
+
+        self.put(f"/b{levels}/shallow", b"")
+        self.put(f"/a{levels}/first", b"first")
+        move(self.top, True)
+        self.follow()
+        self.assertNotIn("saved", self.follow())
+        assert_standby_has(b"first")
+        move(self.top, False)
+        self.put(f"/a{levels}/second", b"second")
+        self.dogfs("rm", f"{self.top}/a{levels}/first")
+        move(self.top, True)
+        saved = self.follow()["saved"]
+        assert_standby_has(b"second")
+        self.dogfs("snapshot", "restore", self.standby, saved["name"])
+        assert_standby_has(b"first")
+
+
+if __name__ == "__main__":
+    unittest.main()
