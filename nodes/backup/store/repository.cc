@@ -222,7 +222,9 @@ Task<Result<Buffer>> Repository::get_document(StoredObject object) {
 
 Task<Result<void>> Repository::add_cataloged(std::vector<StoredObject>& manifests) {
   const auto names = co_await get_document({kCatalogObject, kUnlistedSize});
-  if (!names && !is_damage(names.error())) co_return fail(names.error());
+  // Older stores have no catalog, and some access policies turn NoSuchKey into AccessDenied.
+  if (!names && !is_damage(names.error()) && !names.error().is(Code::kDenied))
+    co_return fail(names.error());
   // Mutant M6704: a prune trusts a listing that omits a backup.
   for (Decoder in(names ? names->text() : ""); in.ok() && !in.at_end() && !MUTANT("M6704");)
     if (const std::string_view name = in.text(); is_own_object(name))

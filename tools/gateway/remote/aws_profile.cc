@@ -114,12 +114,8 @@ Result<nodes::S3Credentials> run_credential_process(const AwsProfile& profile) {
                               field("SessionToken")};
 }
 
-bool uses_key_variables(const std::string& chosen) {
-  return chosen.empty() && !first_setting({std::getenv("AWS_ACCESS_KEY_ID")}).empty();
-}
-
 Result<nodes::S3Credentials> find_aws_credentials(const std::string& chosen) {
-  if (uses_key_variables(chosen))
+  if (chosen.empty() && !first_setting({std::getenv("AWS_ACCESS_KEY_ID")}).empty())
     return nodes::S3Credentials{{.id = first_setting({std::getenv("AWS_ACCESS_KEY_ID")}),
                                  .secret = first_setting({std::getenv("AWS_SECRET_ACCESS_KEY")})},
                                 first_setting({std::getenv("AWS_SESSION_TOKEN")})};
@@ -155,10 +151,7 @@ const char* AwsProfile::operator[](const std::string& key) const {
 
 Result<AwsProfile> load_aws_profile(const std::string& chosen) {
   const std::string name = first_setting({chosen.c_str(), std::getenv("AWS_PROFILE"), "default"});
-  auto profile = read_aws_profile(name);
-  // A service that has its key in variables may be unable to read its home directory.
-  if (!profile && uses_key_variables(chosen)) return AwsProfile{name};
-  return profile;
+  return read_aws_profile(name);
 }
 
 Result<nodes::S3Credentials> load_aws_credentials(const std::string& chosen) {

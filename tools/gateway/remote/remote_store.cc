@@ -90,7 +90,11 @@ std::string RemoteStore::tls_failure() const {
 
 Result<nodes::RemoteOptions> RemoteStore::options_for(const std::string& url,
                                                       const RemoteFlags& flags) {
-  TRY(profile, load_aws_profile(flags.profile));
+  // With a host in the URL and a key in the variables, a command needs no profile.
+  const auto loaded = load_aws_profile(flags.profile);
+  if (!loaded && url.starts_with("s3://") && !loaded.error().is(Code::kDenied))
+    return fail(loaded.error());
+  const AwsProfile profile = loaded.value_or(AwsProfile());
   TRY(attempts, configured_attempts());
   nodes::RemoteOptions options;
   options.attempts_max = attempts;
