@@ -51,6 +51,8 @@ RouteKey key_of_request(const Request& request) {
     return {.slot = slot_of(request.file.file)};
   } else if constexpr (std::is_same_v<Request, metadata::ListQuery> ||
                        std::is_same_v<Request, metadata::UseQuery>) {
+    if constexpr (requires { request.directory; })
+      if (request.path.empty() && request.directory) return {.slot = slot_of(request.directory)};
     return {.path = request.path + "/"};
   } else if constexpr (requires { request.path.size(); }) {
     if constexpr (requires { request.for_file; })

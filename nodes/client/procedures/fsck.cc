@@ -6,7 +6,9 @@
 
 #include "core/env/env.h"
 #include "core/env/perform_all.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/client/encryption/stored_files.h"
+#include "nodes/client/procedures/deep_directories.h"
 #include "nodes/client/procedures/directories.h"
 #include "nodes/client/procedures/paths.h"
 #include "nodes/client/snapshots/snapshot_parts.h"
@@ -21,6 +23,12 @@ constexpr size_t kCheckedAtOnce = 32;
 constexpr Duration kReportsLimit = std::chrono::minutes(10);
 constexpr Duration kLookForReports = 200ms;
 constexpr Duration kAskAgain = 10s;
+
+// A directory whose path exceeds the limits.
+struct DeepDirectory {
+  std::string path;
+  InodeId id;
+};
 
 class Fsck {
  public:
@@ -119,41 +127,69 @@ class Fsck {
 
   Task<Result<void>> check_below(std::string path) {
     CO_TRY(found, co_await reader().attributes(path));
-    std::vector<std::string> files;
+    std::vector<NoncurrentVersion> files;
+    std::vector<DeepDirectory> deep;
     policies_ = {{path == "/" ? "" : path, found.policy}};
     if (found.kind == metadata::EntryKind::kFile) {
-      files.push_back(path);
+      files.push_back({.path = path});
       if (const auto above = co_await nodes::directory_above(reader(), path))
         policies_[path.substr(0, path.rfind('/'))] = above->policy;
     } else {
       const auto add = [&](const std::string& below, const metadata::Attributes& entry) {
-        if (entry.kind != metadata::EntryKind::kDirectory) files.push_back(path_below(path, below));
-        if (entry.blocks > 0 || entry.kind == metadata::EntryKind::kDirectory)
-          policies_[path_below(path, below)] = entry.policy;
-        return true;
+        std::string full = path_below(path, below);
+        const bool is_directory = entry.kind == metadata::EntryKind::kDirectory;
+        if (entry.blocks > 0 || is_directory) policies_[full] = entry.policy;
+        if (is_directory && !exceeds_path_limits(full)) return true;
+        if (is_directory)
+          deep.push_back({std::move(full), entry.id});
+        else
+          files.push_back({.path = std::move(full), .file = {entry.home, entry.id}});
+        return false;
       };
       CO_TRY_VOID(co_await walk_tree(env_, reader(), path, add));
-      std::ranges::sort(files);
+      std::ranges::sort(files, {}, &NoncurrentVersion::path);
     }
-    co_await perform_all(env_, kCheckedAtOnce, files.size(),
-                         [&](size_t i) { return check({.path = files[i]}); });
-    CO_TRY_VOID(std::exchange(failed_, {}));
+    CO_TRY_VOID(co_await check_files(std::move(files)));
+    while (!deep.empty()) CO_TRY_VOID(co_await check_deep_directory(deep));
     co_return co_await for_each_noncurrent_version(
         reader(), path, found.kind == metadata::EntryKind::kDirectory,
-        [this](auto versions) { return check_versions(std::move(versions)); });
+        [this](auto versions) { return check_files(std::move(versions)); });
   }
 
-  Task<Result<void>> check_versions(std::vector<NoncurrentVersion> versions) {
-    co_await perform_all(env_, kCheckedAtOnce, versions.size(),
-                         [&](size_t i) { return check(versions[i]); });
+  // Takes the last directory from `waiting`, and adds its subdirectories.
+  Task<Result<void>> check_deep_directory(std::vector<DeepDirectory>& waiting) {
+    const DeepDirectory directory = std::move(waiting.back());
+    waiting.pop_back();
+    for (nodes::DirectoryPages pages(reader(), listing_by_id(directory.id)); !pages.at_end();) {
+      const auto page = co_await pages.next();
+      if (!page && page.error().is(Code::kNotFound)) break;
+      if (!page) co_return fail(page.error().in(directory.path));
+      std::vector<NoncurrentVersion> files;
+      for (const metadata::ListEntry& listed : *page)
+        for (const metadata::ImageFound& entry : listed.image) {
+          std::string path = path_below(directory.path, entry.name);
+          if (entry.image.layout.policy) policies_[path] = *entry.image.layout.policy;
+          if (entry.image.is_directory)
+            waiting.push_back({std::move(path), entry.file.file});
+          else
+            files.push_back({.path = std::move(path), .file = entry.file});
+        }
+      CO_TRY_VOID(co_await check_files(std::move(files)));
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> check_files(std::vector<NoncurrentVersion> files) {
+    co_await perform_all(env_, kCheckedAtOnce, files.size(),
+                         [&](size_t i) { return check(files[i]); });
     co_return std::exchange(failed_, {});
   }
 
   // Without an id: the file of that path. A file that is removed meanwhile is no trouble.
   Task<> check(NoncurrentVersion file) {
     if (!failed_) co_return;
-    auto asked =
-        file.id.empty() ? reader().shards(file.path, known_) : reader().shards(file.file, known_);
+    const bool by_path = file.id.empty() && !exceeds_path_limits(file.path);
+    auto asked = by_path ? reader().shards(file.path, known_) : reader().shards(file.file, known_);
     const auto found = co_await std::move(asked);
     if (!found && !found.error().is(Code::kNotFound)) failed_ = fail(found.error().in(file.path));
     if (!found) co_return;
