@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/env/hold_up.h"
+#include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/store/tables.h"
 #include "nodes/metadata/snapshots/snapshot_calls.h"
@@ -21,6 +22,18 @@ constexpr int kCutAttemptsMax = 4;
 Task<> propose_tree_snapshot(MetadataGroup& group, metadata::CreateTreeSnapshot wanted,
                              Result<metadata::Reply>& outcome) {
   outcome = co_await group.propose(metadata::StepTreeSnapshots{.create = std::move(wanted)});
+}
+
+Result<void> check_snapshot_reserve(const metadata::Tables& root, metadata::SnapshotOrigin origin) {
+  const auto count = std::ranges::count_if(root.snapshots().records, [](const auto& numbered) {
+    return static_cast<bool>(numbered.second.directory);
+  });
+  if (std::cmp_less(count, metadata::snapshot_limit(origin))) return {};
+  return fail(Code::kTooLarge,
+              "the cluster has {} snapshots, and the rest of its {} are reserved for backups{}; {}",
+              count, metadata::kTreeSnapshotsMax,
+              origin == metadata::SnapshotOrigin::kRestore ? "" : " and restores",
+              metadata::kFewerSnapshotsAdvice);
 }
 
 }  // namespace
@@ -66,6 +79,7 @@ Task<Result<void>> SnapshotTaker::cut(metadata::CreateTreeSnapshot wanted, Propo
   const auto possible = metadata::check_new_snapshot(group_.state().tables(), wanted);
   if (!possible && frozen != nullptr) co_return possible;
   if (possible) {
+    CO_TRY_VOID(check_snapshot_reserve(group_.state().tables(), wanted.origin));
     auto done = co_await make_cut(std::move(wanted), frozen);
     // Whatever has become of these entries, none of them creates a snapshot.
     if (!done && done.error().is(Code::kUnknown)) done.error().code = Code::kUnavailable;

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "core/base/words.h"
+#include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
 #include "nodes/health/schedules.h"
 #include "tools/dogfs/admin/snapshots/snapshot_commands.h"
@@ -51,8 +54,8 @@ Task<Result<void>> print_schedules(Context context, std::string path) {
 }
 
 // An option that is left out keeps its value.
-Task<Result<void>> set_schedule_as_asked(nodes::Client& client, SnapshotScheduleRequest request) {
-  CO_TRY(schedules, co_await procedures::read_schedules(client));
+Task<Result<void>> set_schedule_as_asked(Context context, SnapshotScheduleRequest request) {
+  CO_TRY(schedules, co_await procedures::read_schedules(context.client));
   metadata::ScheduleSnapshots wanted{request.path};
   for (const metadata::Schedule& old : schedules)
     if (old.kind == metadata::ScheduleKind::kSnapshots && old.name == request.path)
@@ -64,7 +67,14 @@ Task<Result<void>> set_schedule_as_asked(nodes::Client& client, SnapshotSchedule
     co_return fail(Code::kInvalid, "a new schedule needs --every, such as: --every 1h");
   }
   if (request.keep) wanted.keep = *request.keep == "all" ? "" : *request.keep;
-  co_return co_await procedures::schedule_snapshots(client, std::move(wanted));
+  CO_TRY_VOID(co_await procedures::schedule_snapshots(context.client, wanted));
+  if (wanted.keep.empty())
+    context.output.note(fmt::format(
+        "this schedule keeps every snapshot, so it stops at the cluster's limit of {} within {}; "
+        "to avoid that, give --keep, such as --keep 24h,30d",
+        metadata::kUnreservedSnapshotsMax,
+        seconds_in_words(wanted.every_seconds * metadata::kUnreservedSnapshotsMax)));
+  co_return Result<void>();
 }
 
 Task<Result<void>> run_schedule_command(Context context, SnapshotScheduleRequest request) {
@@ -78,7 +88,7 @@ Task<Result<void>> run_schedule_command(Context context, SnapshotScheduleRequest
     CO_TRY(path, remote_path(request.path));
     request.path = std::move(path);
   }
-  if (sets) CO_TRY_VOID(co_await set_schedule_as_asked(context.client, request));
+  if (sets) CO_TRY_VOID(co_await set_schedule_as_asked(context, request));
   if (!request.remove && !request.backup) co_return co_await print_schedules(context, request.path);
   const metadata::RemoveSchedule removal{
       request.backup ? metadata::ScheduleKind::kBackup : metadata::ScheduleKind::kSnapshots,
