@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "core/base/digest.h"
 #include "core/base/mutation.h"
 #include "core/base/words.h"
+#include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "nodes/backup/store/store_lock.h"
 #include "nodes/backup/tree_saver.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
@@ -52,7 +54,7 @@ class BackupRun {
     auto saved = co_await save_snapshot(std::move(previous));
     // Mutant M4700: the manifest is stored before its data.
     if (saved && MUTANT("M4700")) saved = co_await commit();
-    // After a failure these packs spare the next run their bytes.
+    // The open packs are stored even after a failure, so the next run need not send them again.
     if (auto finished = co_await packs_.finish(); saved) saved = std::move(finished);
     if (saved) saved = co_await commit();
     const auto deleted = co_await nodes::delete_tree_snapshot(client_, snapshot_.number);
@@ -62,7 +64,7 @@ class BackupRun {
     co_return saved;
   }
 
-  // Gives the root of the previous backup.
+  // Numbers the new backup, and returns the blobs of the previous backup's root.
   Task<Result<std::vector<BlobId>>> read_store() {
     CO_TRY(pending, co_await repository_.manifests("pending"));
     CO_TRY(stored, co_await repository_.manifests());
@@ -77,13 +79,27 @@ class BackupRun {
     co_return previous;
   }
 
-  // Other snapshots for this store are of runs that have ended.
+  // This run has the lock, so older snapshots for this store and address are of runs that have
+  // ended. Under another address, the same id may be a copy of the store with a run in progress.
   Task<Result<void>> take_snapshot() {
-    const std::string stem = fmt::format("backup-{:.8}-", repository_.id());
+    const auto& notice = repository_.options().notice;
+    const std::string of_store = fmt::format("backup-{:.8}-", repository_.id());
+    const std::string stem = fmt::format(
+        "{}{:08x}-", of_store, static_cast<uint32_t>(Digest().add(options_.store_address).value()));
     CO_TRY(all, co_await nodes::list_tree_snapshots(client_));
-    for (const metadata::TreeSnapshot& left : all)
-      if (left.origin == metadata::SnapshotOrigin::kBackup && left.name.starts_with(stem))
+    for (const metadata::TreeSnapshot& left : all) {
+      if (left.origin != metadata::SnapshotOrigin::kBackup) continue;
+      if (left.name.starts_with(stem))
         (void)co_await nodes::delete_tree_snapshot(client_, left.number);
+      else if (left.name.starts_with(of_store))
+        notice(fmt::format(
+            "the snapshot {} of {:?} belongs to another backup run, perhaps to a copy of this "
+            "store; if that run has ended, free its space with dogfs snapshot delete",
+            left.name, left.path));
+    }
+    if (all.size() >= metadata::kManySnapshots)
+      notice(fmt::format("{}; {}", metadata::many_snapshots_warning(all.size()),
+                         metadata::kFewerSnapshotsAdvice));
     const metadata::CreateTreeSnapshot wanted{.path = options_.path,
                                               .name = stem + repository_.new_name().substr(0, 8),
                                               .origin = metadata::SnapshotOrigin::kBackup};
@@ -97,8 +113,13 @@ class BackupRun {
     const auto reader = client_.at_snapshot(snapshot_.number);
     TreeSaver tree(repository_,
                    {*reader, packs_, options_.observer, repository_.options().chunk_bytes},
-                   out_.manifest);
+                   out_.manifest, lock_.name());
     CO_TRY_VOID(co_await tree.save(std::move(previous)));
+    if (!out_.manifest.store_path.empty())
+      repository_.options().notice(
+          fmt::format("the store is {:?} of this cluster, so its objects are left out; a backup "
+                      "there does not survive the loss of the cluster",
+                      out_.manifest.store_path));
     if (!out_.manifest.is_complete()) out_.first_failure = tree.first_failure();
     if (snapshot_.unsealed_files > 0)
       options_.observer.fails(
@@ -115,7 +136,7 @@ class BackupRun {
     const std::string bytes = encode_manifest(out_.manifest);
     CO_TRY_VOID(co_await repository_.put_document("pending/" + name, bytes));
     const auto confirmed = co_await lock_.confirm();
-    if (confirmed) CO_TRY_VOID(co_await repository_.put_document("backups/" + name, bytes));
+    if (confirmed) CO_TRY_VOID(co_await repository_.put_manifest("backups/" + name, bytes));
     (void)co_await repository_.store().remove("pending/" + name);
     co_return confirmed;
   }

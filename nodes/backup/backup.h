@@ -1,6 +1,6 @@
 #pragma once
 // Backs up a directory of a cluster, from a tree snapshot that it takes and deletes. The manifest
-// comes last, so a run that ends early leaves only packs, which the next run uses.
+// is stored last, so an interrupted run leaves only packs, which the next run reuses.
 
 #include <cstdint>
 #include <string>
@@ -13,18 +13,20 @@ namespace dogfs::backup {
 
 struct BackupOptions {
   std::string path;
-  bool read_all = false;  // also the files that seem unchanged
+  bool read_all = false;  // also reads the files that seem unchanged
   Observer observer = {};
+  // Tells copies of one store apart, so that their runs leave each other's snapshots alone.
+  std::string store_address = {};
 };
 
 struct BackedUp {
   Manifest manifest = {};
-  uint64_t data_sent = 0;  // bytes
-  uint64_t records_sent = 0;
-  Code first_failure = Code::kUnavailable;  // of an incomplete backup
+  uint64_t data_sent = 0;                   // bytes of file data
+  uint64_t records_sent = 0;                // bytes of directory records
+  Code first_failure = Code::kUnavailable;  // why the first unreadable file failed
 };
 
-// An unreadable file is no error: the observer hears of it, and the manifest is not complete.
+// An unreadable file is no error: it is reported to the observer, and the manifest is incomplete.
 // Errors: those of Repository::open(), of StoreLock, of the store and of the cluster.
 Task<Result<BackedUp>> back_up(Repository& repository, nodes::Client& client,
                                BackupOptions options);

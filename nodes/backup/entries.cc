@@ -37,14 +37,10 @@ Result<std::vector<std::string>> saved_names(std::string_view path) {
 }
 
 std::string store_directory_of(std::string_view path) {
-  // An object is in the store's directory, or in a folder of it.
-  size_t slash = path.size();
-  for (int level = 0; level < 2 && slash > 0; ++level) {
-    slash = path.rfind('/', slash - 1);
-    if (is_own_object(path.substr(slash + 1)))
-      return std::string(slash == 0 ? "/" : path.substr(0, slash));
-  }
-  return {};
+  if (path.ends_with("/format") || path.ends_with("/catalog")) return procedures::parent_path(path);
+  const std::string_view folder = path.substr(0, path.rfind('/'));
+  if (folder.empty() || !is_own_object(path.substr(folder.rfind('/') + 1))) return {};
+  return procedures::parent_path(folder);
 }
 
 bool stays_with_cluster(std::string_view path) {

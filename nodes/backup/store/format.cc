@@ -66,6 +66,9 @@ Result<Manifest> decode_manifest(std::string_view bytes) {
   TRY(root, take_record(in));
   if (!manifest || !root.image.is_directory || !metadata::parse_path(manifest->path))
     return fail(Code::kCorrupt, "the manifest is malformed");
+  const auto& parents = manifest->parents;
+  if (!parents.empty() && parents.size() != metadata::parse_path(manifest->path)->size())
+    return fail(Code::kCorrupt, "the manifest's parent directories do not match its path");
   manifest->root = std::move(root);
   return manifest;
 }

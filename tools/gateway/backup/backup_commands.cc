@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/words.h"
-#include "nodes/backup/backup.h"
+#include "nodes/backup/rotation.h"
 #include "nodes/backup/upkeep.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
 #include "tools/dogfs/cli/output.h"
@@ -18,6 +18,7 @@
 #include "tools/dogfs/session/client_command.h"
 #include "tools/dogfs/transfer/remote_path.h"
 #include "tools/gateway/backup/store_session.h"
+#include "tools/gateway/backup/undelete_command.h"
 
 namespace dogfs::tool {
 namespace {
@@ -28,6 +29,7 @@ struct BackupRequest {
   StoreRequest store;
   std::string every;
   std::optional<std::string> keep;
+  std::optional<std::string> pruned_path;
   std::optional<uint64_t> remove;
   bool read_all = false;
   bool quick = false;
@@ -50,6 +52,18 @@ Result<metadata::KeepRules> backups_to_keep(const std::string& rules) {
   return metadata::parse_keep_rules(rules == "all" ? "" : rules);
 }
 
+void print_pruned(Output& output, const backup::Pruned& pruned, bool dry_run) {
+  output.object({{"removed", pruned.removed},
+                 {"kept", pruned.kept},
+                 {"freed_bytes", pruned.freed_bytes},
+                 {"dry_run", dry_run}});
+  output.line(fmt::format(
+      "{}{} removed{}, {} kept, {} freed", dry_run ? "without --dry-run: " : "",
+      counted(pruned.removed.size(), "backup"),
+      pruned.removed.empty() ? "" : fmt::format(" ({})", fmt::join(pruned.removed, ", ")),
+      pruned.kept, size_in_words(pruned.freed_bytes)));
+}
+
 Task<Result<void>> prune_backups(StoreSession& session, Output& output, BackupRequest request) {
   backup::PruneOptions options{
       .remove = request.remove, .dry_run = request.dry_run, .observer = session.observer()};
@@ -57,34 +71,38 @@ Task<Result<void>> prune_backups(StoreSession& session, Output& output, BackupRe
     CO_TRY(keep, backups_to_keep(*request.keep));
     options.keep = std::move(keep);
   }
+  if (request.pruned_path) {
+    if (!request.keep)
+      co_return fail(Code::kInvalid, "--path limits the rules of --keep; give both");
+    CO_TRY(path, remote_path(*request.pruned_path));
+    options.path = std::move(path);
+  }
   CO_TRY(pruned, co_await backup::prune(session.repository(), std::move(options)));
-  output.object({{"removed", pruned.removed},
-                 {"kept", pruned.kept},
-                 {"freed_bytes", pruned.freed_bytes},
-                 {"dry_run", request.dry_run}});
-  output.line(fmt::format(
-      "{}{} removed{}, {} kept, {} freed", request.dry_run ? "without --dry-run: " : "",
-      counted(pruned.removed.size(), "backup"),
-      pruned.removed.empty() ? "" : fmt::format(" ({})", fmt::join(pruned.removed, ", ")),
-      pruned.kept, size_in_words(pruned.freed_bytes)));
+  print_pruned(output, pruned, request.dry_run);
   co_return Result<void>();
 }
 
-Task<Result<void>> store_backup(StoreSession& session, Context context, BackupRequest request) {
-  const backup::BackupOptions options{request.path, request.read_all, session.observer()};
-  CO_TRY(done, co_await backup::back_up(session.repository(), context.client, options));
+void print_backed_up(Output& output, const backup::BackedUp& done) {
   const backup::Manifest& manifest = done.manifest;
   nlohmann::json summary = backup_json(manifest);
   summary.update({{"data_bytes_sent", done.data_sent}, {"metadata_bytes_sent", done.records_sent}});
-  context.output.object(summary);
-  context.output.line(fmt::format("backup {} of {}: {}, {}; sent {} of data and {} of metadata",
-                                  manifest.number, printable(manifest.path),
-                                  counted(manifest.files, "file"), size_in_words(manifest.bytes),
-                                  size_in_words(done.data_sent), size_in_words(done.records_sent)));
-  if (manifest.is_complete()) co_return Result<void>();
-  co_return fail(done.first_failure,
-                 "backup {} is incomplete: {} could not be read; see: dogfs fsck", manifest.number,
-                 counted(manifest.unreadable, "file"));
+  output.object(summary);
+  output.line(fmt::format("backup {} of {}: {}, {}; sent {} of data and {} of metadata",
+                          manifest.number, printable(manifest.path),
+                          counted(manifest.files, "file"), size_in_words(manifest.bytes),
+                          size_in_words(done.data_sent), size_in_words(done.records_sent)));
+}
+
+Task<Result<void>> store_backup(StoreSession& session, Context context, BackupRequest request) {
+  backup::RotationOptions options{
+      .backup = {request.path, request.read_all, session.observer(), session.address()},
+      .on_backup = [&](const backup::BackedUp& done) { print_backed_up(context.output, done); },
+      .on_prune = [&](const backup::Pruned& done) { print_pruned(context.output, done, false); }};
+  if (request.keep) {
+    CO_TRY(keep, backups_to_keep(*request.keep));
+    options.keep = std::move(keep);
+  }
+  co_return co_await backup::back_up_and_prune(session.repository(), context.client, options);
 }
 
 // The cluster shows this name, so it leaves out a key that somebody has typed into the URL.
@@ -127,10 +145,7 @@ Task<Result<void>> make_backup(Context context, BackupRequest request) {
   if (!done) run.failure = done.error().message;
   if (const auto recorded = co_await record_end_of_backup(context.client, run); !recorded)
     context.output.note("the cluster has not recorded this run: " + recorded.error().message);
-  if (!done || !request.keep) co_return done;
-  co_return co_await with_store(
-      context.env, context.output, request.store,
-      [&](StoreSession& session) { return prune_backups(session, context.output, request); });
+  co_return done;
 }
 
 Task<Result<void>> list_backups(StoreSession& session, Output& output, BackupRequest /*request*/) {
@@ -190,7 +205,8 @@ void add_backup_commands(CLI::App& app, Output& output) {
       .option("STORE", request->store.address, kStoreHelp)
       .option("--every", request->every,
               "How often this backup runs, such as 1d; dogfs status tells when it is overdue")
-      .option("--keep", request->keep, "After a complete backup, prune the store by these rules")
+      .option("--keep", request->keep,
+              "Backups of this directory that stay, such as 7d,4w,12mo; the others are pruned")
       .flag("--read-all", request->read_all, "Also read the files that seem unchanged")
       .on_run([&output, request] {
         if (request->store.address.empty())
@@ -221,6 +237,7 @@ void add_backup_commands(CLI::App& app, Output& output) {
     });
   };
   add("list", "List the backups of a store", list_backups);
+  add_backup_browse_commands(group.app(), output);
   add("verify", "Read all backups of a store, and name the damaged files", verify_backups)
       .flag("--quick", request->quick, "Read only the metadata, and check that the data are there")
       .flag("--repair", request->repair,
@@ -228,8 +245,10 @@ void add_backup_commands(CLI::App& app, Output& output) {
   add_backup_restore_command(group.app(), output);
   add("prune", "Remove old backups, and the data that no backup needs", prune_backups)
       .option("--keep", request->keep, "Backups that stay, such as 7d,4w,12mo (default: all)")
+      .option("--path", request->pruned_path, "Apply --keep only to the backups of this directory")
       .number("--remove", request->remove, "Number of a backup to remove")
       .flag("--dry-run", request->dry_run, "Only say what would be removed");
+  add_backup_undelete_command(group.app(), output);
 }
 
 }  // namespace dogfs::tool

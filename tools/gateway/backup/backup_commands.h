@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs backup`, with key, list, verify, restore and prune. The work is done in nodes/backup.
-// The commands lie with the gateway's, because they need its S3 client and its users.
+// `dogfs backup` and its subcommands. The work is done in nodes/backup.
+// The commands are built with the gateway's, because they need its S3 client and its users.
 
 namespace CLI {
 class App;
@@ -11,6 +11,8 @@ namespace dogfs::tool {
 class Output;
 
 void add_backup_commands(CLI::App& app, Output& output);
+// In browse_commands.cc.
+void add_backup_browse_commands(CLI::App& backup, Output& output);
 // In restore_command.cc.
 void add_backup_restore_command(CLI::App& backup, Output& output);
 

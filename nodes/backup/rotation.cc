@@ -1,0 +1,81 @@
+#include "nodes/backup/rotation.h"
+
+#include <fmt/format.h>
+
+#include "core/base/mutation.h"
+#include "core/base/words.h"
+
+namespace dogfs::backup {
+namespace {
+
+// Each step reads the store through a Repository of its own, because the steps before have changed
+// it.
+class Rotation {
+ public:
+  Rotation(Repository& repository, nodes::Client& client, const RotationOptions& options)
+      : repository_(repository), client_(client), options_(options) {}
+
+  Task<Result<void>> run() {
+    auto saved = co_await save();
+    // Mutant M6722: a full store is never pruned, because no backup succeeds.
+    if (!saved && saved.error().is(Code::kNoSpace) && options_.keep && !MUTANT("M6722"))
+      saved = co_await prune_and_save(saved.error());
+    if (!saved) co_return fail(saved.error());
+    options_.on_backup(*saved);
+    const Manifest& manifest = saved->manifest;
+    if (!manifest.is_complete())
+      co_return fail(saved->first_failure,
+                     "backup {} is incomplete: {} could not be read; see: dogfs fsck",
+                     manifest.number, counted(manifest.unreadable, "file"));
+    if (!options_.keep) co_return Result<void>();
+    const auto pruned = co_await prune_series(manifest.cluster);
+    // Mutant M6723: a run whose prune failed counts as a success.
+    if (pruned || MUTANT("M6723")) co_return Result<void>();
+    co_return fail(pruned.error().in(
+        fmt::format("backup {} is complete, but its prune failed", manifest.number)));
+  }
+
+ private:
+  Task<Result<BackedUp>> save() {
+    Repository fresh(repository_.env(), repository_.store(), repository_.options());
+    co_return co_await back_up(fresh, client_, options_.backup);
+  }
+
+  Task<Result<void>> prune_series(ClusterId cluster) {
+    Repository fresh(repository_.env(), repository_.store(), repository_.options());
+    PruneOptions rules{.keep = *options_.keep, .observer = options_.backup.observer};
+    // Mutant M6724: the rules of one backup also prune the backups of other paths.
+    if (!MUTANT("M6724")) rules.series = Series{cluster, options_.backup.path};
+    CO_TRY(pruned, co_await prune(fresh, std::move(rules)));
+    options_.on_prune(pruned);
+    co_return Result<void>();
+  }
+
+  Task<Result<BackedUp>> prune_and_save(Error full) {
+    const auto& notice = repository_.options().notice;
+    notice(full.message + "; the prune runs first, and then the backup again");
+    CO_TRY(status, co_await client_.cluster_status());
+    // Even a prune that fails halfway may have freed enough.
+    if (const auto pruned = co_await prune_series(status.settings.cluster); !pruned)
+      notice("the prune failed: " + pruned.error().message);
+    auto saved = co_await save();
+    if (!saved && saved.error().is(Code::kNoSpace))
+      saved.error().message +=
+          "; a store must hold the kept backups and one more, so enlarge it or lower --keep";
+    co_return saved;
+  }
+
+  Repository& repository_;
+  nodes::Client& client_;
+  const RotationOptions& options_;
+};
+
+}  // namespace
+
+Task<Result<void>> back_up_and_prune(Repository& repository, nodes::Client& client,
+                                     RotationOptions options) {
+  Rotation rotation(repository, client, options);
+  co_return co_await rotation.run();
+}
+
+}  // namespace dogfs::backup
