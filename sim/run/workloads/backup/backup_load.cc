@@ -1,255 +1,99 @@
-// The administrators who back up, prune and mirror while faults come (README.md).
+// The administrators who back up, prune and restore during the faults of a run (README.md).
 #include <algorithm>
 #include <array>
+#include <string>
 
-#include <fmt/format.h>
-
-#include "core/namespace/api/objects/labels.h"
-#include "nodes/backup/backup.h"
-#include "nodes/backup/restore/cluster_restore.h"
-#include "nodes/backup/upkeep.h"
-#include "nodes/client/put/put_parts.h"
+#include "nodes/client/directory_pages.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
-#include "nodes/transport/session.h"
 #include "sim/run/cluster/desk.h"
-#include "sim/run/workloads/backup/faulty_store.h"
-#include "sim/run/workloads/backup/source_tree.h"
+#include "sim/run/workloads/backup/home_rounds.h"
+#include "sim/run/workloads/backup/standby_rounds.h"
 #include "sim/run/workloads/workload.h"
 
 namespace dogfs::sim {
 namespace {
 
-constexpr int kSourceChangesPerRound = 8;
 constexpr int kLastBackupAttempts = 5;
+constexpr std::array kBackedUpTrees{"tree", "bucket", "homes"};
 
-// One command's view of the store. Small packs give a small tree many objects.
-struct BackupCommand {
-  BackupCommand(Env& env, StoredObjects& objects, StoreMishap mishap = {})
-      : store(env, objects, std::move(mishap)),
-        repository(env, store, {.pack_bytes = 2048, .chunk_bytes = 4096, .lock_silence = 400ms}) {}
-  FaultyStore store;
-  backup::Repository repository;
-};
-
-// The backups of one tree.
-class BackupSeries {
- public:
-  BackupSeries(Desk desk, bool versioned, Violations& violations, Tally& tally)
-      : env_(desk.env),
-        client_(desk.client),
-        versioned_(versioned),
-        top_(versioned ? "/backed-up-bucket" : "/backed-up-tree"),
-        violations_(violations),
-        tally_(tally) {}
-
-  // An error says that faults have ended the round early.
-  Task<Result<void>> play_round(bool calm) {
-    CO_TRY_VOID(co_await change());
-    CO_TRY(before, co_await describe_tree(client_, top_));
-    const uint64_t previous = newest_;
-    if (!calm) co_await meet_mishap();
-    co_await judge_store();
-    if (newest_ == previous) CO_TRY_VOID(co_await back_up({}));
-    if (std::exchange(is_in_doubt_, false)) {
-      CO_TRY(after, co_await describe_tree(client_, top_));
-      if (after != before) co_return Result<void>();
-    } else if (calm) {
-      CO_TRY(again, co_await back_up({}));
-      if (again.data_sent > 0)
-        violations_.add(Oracle::kBackup, "a backup of the unchanged {} has sent data", top_);
-    }
-    described_[newest_] = std::move(before);
-    const auto back = static_cast<ptrdiff_t>(
-        env_.random().chance(1, 4) ? env_.random().below(described_.size()) : 0);
-    co_return co_await mirror(std::next(described_.rbegin(), back)->first);
+// The other oracles then find all space free.
+Task<Result<void>> remove_backed_up_trees(nodes::Client& client, std::string prefix) {
+  CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client));
+  for (const metadata::TreeSnapshot& snapshot : snapshots)
+    if (snapshot.path.starts_with(prefix))
+      CO_TRY_VOID(co_await nodes::delete_tree_snapshot(client, snapshot.number));
+  for (nodes::DirectoryPages pages(client, "/"); !pages.at_end();) {
+    CO_TRY(entries, co_await pages.next());
+    for (const metadata::ListEntry& entry : entries)
+      if (entry.name.starts_with(prefix.substr(1)))
+        (void)co_await client.remove('/' + entry.name, true, true);
   }
-
-  // The other oracles then find all space free.
-  Task<Result<void>> clean_up() {
-    CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client_));
-    for (const metadata::TreeSnapshot& snapshot : snapshots)
-      if (snapshot.path == top_)
-        CO_TRY_VOID(co_await nodes::delete_tree_snapshot(client_, snapshot.number));
-    for (const std::string& path : {top_, top_ + "-standby"})
-      (void)co_await client_.remove(path, true, true);
-    co_return Result<void>();
-  }
-
- private:
-  Task<Result<void>> set_versioning(std::string state) {
-    const metadata::LabelChange label{metadata::LabelKind::kXattr,
-                                      std::string(metadata::kVersioningLabel), state};
-    CO_TRY_VOID(co_await client_.set_attributes({.path = top_, .labels = {label}}));
-    co_return Result<void>();
-  }
-
-  Task<Result<void>> change() {
-    if (newest_ == 0) {
-      CO_TRY_VOID(co_await client_.put_parts().session.execute(metadata::EnableMounts{}));
-      CO_TRY_VOID(co_await client_.make_directory(top_, true, {}));
-    }
-    if (versioned_)
-      CO_TRY_VOID(co_await set_versioning(env_.random().chance(1, 5) ? "Suspended" : "Enabled"));
-    for (int i = 0; i < kSourceChangesPerRound; ++i) {
-      const auto changed = co_await change_source_tree(env_, client_, top_);
-      if (changed || !backup::is_transient(changed.error())) continue;
-      is_in_doubt_ = true;
-      co_return changed;
-    }
-    co_return Result<void>();
-  }
-
-  Task<Result<backup::BackedUp>> back_up(StoreMishap mishap) {
-    BackupCommand command(env_, objects_, std::move(mishap));
-    CO_TRY(done, co_await backup::back_up(command.repository, client_, {top_}));
-    if (!done.manifest.is_complete())
-      co_return fail(Code::kUnavailable, "the backup is incomplete");
-    newest_ = std::max(newest_, done.manifest.number);
-    ++tally_["backups"];
-    co_return done;
-  }
-
-  Task<> try_backup(StoreMishap mishap = {}) { (void)co_await back_up(std::move(mishap)); }
-
-  Task<> prune(StoreMishap mishap = {}) {
-    BackupCommand command(env_, objects_, std::move(mishap));
-    const metadata::KeepRule rule{.count = static_cast<uint32_t>(env_.random().between(1, 3))};
-    if (co_await backup::prune(command.repository, {.keep = {rule}})) ++tally_["backup_prunes"];
-  }
-
-  Task<> meet_mishap() {
-    Random& random = env_.random();
-    const auto race = [this](bool of_prune) {
-      return [this, of_prune] {
-        ++tally_["backup_races"];
-        return of_prune ? prune() : try_backup();
-      };
-    };
-    const bool early = random.chance(1, 2);
-    switch (random.below(6)) {
-      case 0: co_return co_await try_backup({.at = "put packs/", .is_full = true});
-      case 1: co_return co_await try_backup({.at = "", .passes = random.below(10)});
-      case 2: co_return co_await prune({.at = "", .passes = random.below(16)});
-      case 3:
-        co_return co_await try_backup(
-            {.at = early ? "put pending/" : "put backups/", .meanwhile = race(true)});
-      case 4:
-        // The first run leaves packs that the prune dooms, and that the second run could use.
-        co_await try_backup({.at = "put pending/", .is_full = true});
-        co_return co_await prune(
-            {.at = early ? "put doomed/" : "remove packs/", .meanwhile = race(false)});
-      default:
-        co_await perform_all(env_, 3, 3,
-                             [this](size_t i) { return i == 0 ? prune() : try_backup(); });
-    }
-  }
-
-  Task<> judge_store() {
-    BackupCommand command(env_, objects_);
-    const auto report = [this](const Error& error) {
-      violations_.add(Oracle::kBackup, "the store of {}: {}", top_, error.message);
-    };
-    const auto verified =
-        co_await backup::verify(command.repository, {.observer = {.fails = report}});
-    if (!verified && newest_ != 0) report(verified.error());
-    const auto stored = (co_await command.repository.manifests()).value().intact;
-    const auto is_recent = [this](const backup::Manifest& manifest) {
-      return manifest.is_complete() && manifest.number >= newest_;
-    };
-    if (newest_ != 0 && std::ranges::none_of(stored, is_recent))
-      violations_.add(Oracle::kBackup, "backup {} of {} is gone, and none has followed it", newest_,
-                      top_);
-    std::erase_if(described_, [&](const auto& known) {
-      return std::ranges::count(stored, known.first, &backup::Manifest::number) == 0;
-    });
-  }
-
-  Task<Result<backup::Restored>> restore(uint64_t number, bool dry_run) {
-    BackupCommand command(env_, objects_);
-    CO_TRY(selection, co_await backup::select(command.repository, number, ""));
-    Result<void> failure;
-    const backup::RestoreOptions options{
-        .to = top_ + "-standby",
-        .mirror = true,
-        .dry_run = dry_run,
-        .observer = {.fails = [&](const Error& error) { failure = fail(error); }}};
-    CO_TRY(done, co_await backup::restore(command.repository, client_, selection, options));
-    CO_TRY_VOID(failure);
-    co_return done;
-  }
-
-  Task<Result<void>> mirror(uint64_t number) {
-    CO_TRY_VOID(co_await restore(number, false));
-    CO_TRY(found, co_await describe_tree(client_, top_ + "-standby"));
-    TreeDescription wanted = described_[number];
-    for (const auto& [name, text] : found) wanted.try_emplace(name);
-    for (const auto& [name, text] : wanted)
-      if (found[name] != text)
-        violations_.add(Oracle::kBackup, "in backup {} of {}, {} was {:?}; its mirror has {:?}",
-                        number, top_, name, text, found[name]);
-    ++tally_["backups_restored"];
-    CO_TRY(left, co_await restore(number, true));
-    if (left.files + left.removed > 0)
-      violations_.add(Oracle::kBackup,
-                      "a second mirror of backup {} of {} would write {} files and remove {}",
-                      number, top_, left.files, left.removed);
-    co_return Result<void>();
-  }
-
-  Env& env_;
-  nodes::Client& client_;
-  const bool versioned_;
-  const std::string top_;
-  Violations& violations_;
-  Tally& tally_;
-  StoredObjects objects_;
-  std::map<uint64_t, TreeDescription> described_;  // by backup
-  uint64_t newest_ = 0;                            // that was acknowledged
-  bool is_in_doubt_ = false;                       // a change may still arrive
-};
+  co_return Result<void>();
+}
 
 class BackupLoad final : public WorkloadRun {
  public:
   explicit BackupLoad(const RunContext& run) : run_(run) {}
 
   void start() override {
-    for (const bool versioned : {false, true})
-      open_desk(run_.machines, versioned ? "bucket-backups" : "tree-backups",
-                [this, versioned](Desk desk) { return administer(desk, versioned); });
+    for (const std::string tree : kBackedUpTrees)
+      open_desk(run_.machines, tree + "-backups",
+                [this, tree](Desk desk) { return administer(desk, tree); });
   }
   void faults_end() override { is_stopped_ = true; }
   void verify() override { is_healed_ = true; }
-  bool verified() override { return ended_ == 2; }
+  bool verified() override { return ended_ == kBackedUpTrees.size(); }
   void count(Tally& tally) const override {
     for (const auto& [figure, count] : tally_) tally[figure] += count;
   }
 
  private:
-  Task<> administer(Desk desk, bool versioned) {
-    BackupSeries series(desk, versioned, run_.violations, tally_);
-    while (!is_healed_) {
-      if (!is_stopped_)
-        if (const auto played = co_await series.play_round(false); !played)
-          desk.env.log().info("a round of backups ends early: {}", played.error());
-      co_await desk.env.sleep(run_.scenario.backup_every);
-    }
-    auto last = co_await series.play_round(true);
-    for (int attempt = 1; !last && attempt < kLastBackupAttempts; ++attempt) {
-      co_await desk.env.sleep(5s);
-      last = co_await series.play_round(true);
-    }
-    if (!last && run_.scenario.lasting.empty())
-      run_.violations.add(Oracle::kBackup, "the healed cluster fails a backup or its mirror: {}",
-                          last.error());
-    while (!co_await series.clean_up()) co_await desk.env.sleep(1s);
+  Task<> administer(Desk desk, std::string tree) {
+    BackupSite site(desk, tree + "-backups", run_.violations, tally_);
+    const std::string top = "/backed-up-" + tree;
+    const auto rounds =
+        tree == "homes" ? home_rounds(site, top) : standby_rounds(site, top, tree == "bucket");
+    co_await nursery(desk.env, [&](Nursery& children) {
+      children.spawn(site.proxy.serve(children));
+      return play_rounds(desk.env, *rounds, top);
+    });
+    while (!co_await remove_backed_up_trees(desk.client, top)) co_await desk.env.sleep(1s);
     ++ended_;
+  }
+
+  Task<> play_rounds(Env& env, BackupRounds& rounds, std::string top) {
+    const bool can_heal = run_.scenario.lasting.empty();
+    for (Result<void> played; !is_healed_; co_await env.sleep(run_.scenario.backup_every)) {
+      if (is_stopped_) continue;
+      const bool in_doubt = !played && backup::is_transient(played.error());
+      played = co_await rounds.play(in_doubt);
+      if (played) continue;
+      const Error& error = played.error();
+      // A late change can make a name appear or vanish under a command.
+      const bool is_conflict =
+          error.is(Code::kExists) || error.is(Code::kNotFound) || error.is(Code::kPrecondition);
+      if (backup::is_transient(error) || error.is(Code::kNoSpace) || (in_doubt && is_conflict))
+        env.log().info("a round of backups ends early: {}", error);
+      else if (can_heal)
+        run_.violations.add(Oracle::kBackup, "no fault explains an error of {}: {}", top, error);
+    }
+    auto last = co_await rounds.finish();
+    for (int attempt = 1;
+         !last && backup::is_transient(last.error()) && attempt < kLastBackupAttempts; ++attempt) {
+      co_await env.sleep(5s);
+      last = co_await rounds.finish();
+    }
+    if (!last && can_heal)
+      run_.violations.add(Oracle::kBackup,
+                          "the healed cluster fails a backup or a restore of {}: {}", top,
+                          last.error());
   }
 
   const RunContext& run_;
   Tally tally_;
   bool is_stopped_ = false;
   bool is_healed_ = false;
-  int ended_ = 0;
+  size_t ended_ = 0;
 };
 
 void redraw_with_backups(uint64_t seed, Scenario& scenario) {
@@ -273,7 +117,27 @@ std::vector<Mutant> backup_mutants() {
        "backups_restored"},
       {"M4705", "a restored file gets another ETag", oracle, "backups_restored"},
       {"M4706", "a prune overlooks a pending manifest", oracle, "backup_races"},
-      {"M4707", "a mirror keeps versions that have expired", oracle, "backups_restored"}};
+      {"M4707", "a mirror keeps versions that have expired", oracle, "backups_restored"},
+      {"M6701", "a repair deletes a pack for a proxy's 404 page", oracle, "backup_repairs"},
+      {"M6702", "a proxy's 200 page counts as a stored object", oracle, "backup_store_faults"},
+      {"M6704", "a prune trusts a listing that omits a backup", oracle, "backup_prunes"},
+      {"M6705", "one bad download counts as damage", oracle, "backup_repairs"},
+      {"M6710", "a restore brings back a deleted setting", oracle, "backups_restored_in_place"},
+      {"M6711", "a missing parent returns without its mode", oracle, "backups_restored_in_place"},
+      {"M6712", "a mirror adopts a file of equal length unread", oracle,
+       "backups_restored_in_place"},
+      {"M6713", "the way back stores unchanged files again", oracle, "backups_restored"},
+      {"M6714", "a backup's restore takes no snapshot first", oracle, "backups_restored_in_place"},
+      {"M6715", "the snapshots of a standby pile up", oracle, "backups_restored"},
+      {"M6716", "a restore does not report a changed mode", oracle, "backups_restored_in_place"},
+      {"M6717", "a locked leftover fails every mirror", oracle, "backups_restored"},
+      {"M6720", "a deep path makes every backup incomplete", oracle, "backups"},
+      {"M6721", "a manifest lacks the directories above its path", oracle,
+       "backups_restored_in_place"},
+      {"M6722", "a backup never prunes a full store", oracle, "backups"},
+      {"M6723", "a run whose prune failed counts as a success", oracle, "backup_store_faults"},
+      {"M6724", "a backup's --keep prunes other directories", oracle, "backups"},
+      {"M6725", "a search skips records that it has read before", oracle, "backups"}};
 }
 
 }  // namespace
@@ -282,11 +146,15 @@ WorkloadKind backups_workload() {
   return {.name = "the backups",
           .is_in = [](const Scenario& scenario) { return scenario.backup_every > 0s; },
           .make = make_workload<BackupLoad>,
-          .verifies = "the last backups were mirrored",
+          .verifies = "the last backups were restored",
           .verified_within = 600s,
           .redraw = redraw_with_backups,
-          .figures = {"backups", "backups_restored", "backup_prunes", "backup_races"},
-          .floors = {{"backups_restored", 7}, {"backup_races", 7}},
+          .figures = {"backups", "backups_restored", "backups_restored_in_place", "backup_prunes",
+                      "backup_races", "backup_repairs", "backup_store_faults"},
+          .floors = {{"backups_restored", 7},
+                     {"backups_restored_in_place", 7},
+                     {"backup_races", 7},
+                     {"backup_store_faults", 7}},
           .mutants = {backup_mutants()}};
 }
 

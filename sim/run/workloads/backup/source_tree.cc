@@ -15,7 +15,7 @@ namespace {
 
 constexpr const char* kSourceCustomerKey = "a customer's key of 32 bytes ...";
 
-std::string draw_source_key(Random& random) {
+std::string generate_source_key(Random& random) {
   std::string key(1, static_cast<char>('a' + random.below(4)));
   while (key.size() < 5 && random.chance(1, 2)) key += random.chance(1, 2) ? "/a" : "/b";
   return key;
@@ -36,11 +36,11 @@ Task<Result<void>> put_source_file(Random& random, nodes::Client& client, std::s
   co_return Result<void>();
 }
 
-Task<Result<metadata::Operation>> draw_source_operation(Random& random, nodes::Client& client,
-                                                        std::string top) {
+Task<Result<metadata::Operation>> generate_source_operation(Random& random, nodes::Client& client,
+                                                            std::string top) {
   CO_TRY(listing, co_await client.ask_objects<metadata::KeyListing>(
                       metadata::ObjectsQuery{.bucket = {top.substr(1)}, .versions = true}));
-  const std::string other = fmt::format("{}/{}", top, draw_source_key(random));
+  const std::string other = fmt::format("{}/{}", top, generate_source_key(random));
   if (listing.objects.empty()) co_return metadata::MakeDirectory{other, true, {}};
   const metadata::ObjectVersion& version = listing.objects[random.below(listing.objects.size())];
   const std::string path = fmt::format("{}/{}", top, version.key);
@@ -91,8 +91,8 @@ Task<Result<void>> describe_versions(nodes::Client& client, std::string top, Tre
 Task<Result<void>> change_source_tree(Env& env, nodes::Client& client, std::string top) {
   Random& random = env.random();
   if (random.chance(1, 3))
-    co_return co_await put_source_file(random, client, top, draw_source_key(random));
-  CO_TRY(operation, co_await draw_source_operation(random, client, top));
+    co_return co_await put_source_file(random, client, top, generate_source_key(random));
+  CO_TRY(operation, co_await generate_source_operation(random, client, top));
   CO_TRY_VOID(co_await client.put_parts().session.execute(std::move(operation)));
   co_return Result<void>();
 }

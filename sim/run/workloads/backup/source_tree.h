@@ -10,10 +10,10 @@
 
 namespace dogfs::sim {
 
-// One change among a few names below the top directory. Many are refused.
+// Makes one random change below the top directory. The cluster refuses many of these changes.
 Task<Result<void>> change_source_tree(Env& env, nodes::Client& client, std::string top);
 
-// By path, and by key and version.
+// A text for each path, and a text for each S3 key with all its versions.
 using TreeDescription = std::map<std::string, std::string>;
 Task<Result<TreeDescription>> describe_tree(nodes::Client& client, std::string top);
 

@@ -1,0 +1,128 @@
+#include "sim/run/workloads/backup/backup_site.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/backup/upkeep.h"
+
+namespace dogfs::sim {
+namespace {
+
+backup::S3StoreOptions store_options_of(BackupSite& site) {
+  nodes::S3Endpoint endpoint{.address = site.proxy.address(), .key = {"backups", kForeignSecret}};
+  if (site.env.random().chance(1, 3)) {
+    endpoint.proxy = nodes::HttpProxy{site.proxy.address()};
+    endpoint.address = {"behind-the-proxy", 80};
+    endpoint.session_token = "temporary";
+  }
+  return {.endpoint = std::move(endpoint), .bucket = kForeignBucket};
+}
+
+}  // namespace
+
+// Small packs give a small tree many objects.
+BackupSite::Connection::Connection(BackupSite& site, CommandFaults faults)
+    : store(site.env, store_options_of(site), std::move(faults.interruption), site.violations),
+      repository(site.env, store,
+                 {.pack_bytes = 2048, .chunk_bytes = 4096, .lock_silence = 400ms}) {
+  site.proxy.inject(faults.proxy ? *faults.proxy : ProxyFault::generate(site.env.random()));
+}
+
+BackupSite::BackupSite(Desk desk, const std::string& host, Violations& found, Tally& figures)
+    : env(desk.env),
+      client(desk.client),
+      violations(found),
+      tally(figures),
+      bucket(env.random()),
+      proxy(env, host, bucket, tally) {}
+
+void BackupSite::allow_pruning(const std::string& path, uint32_t keep) {
+  uint32_t& least = kept_min_.try_emplace(path, keep).first->second;
+  least = std::min(least, keep);
+}
+
+Task<Result<backup::BackedUp>> BackupSite::back_up(std::string path, uint32_t keep,
+                                                   CommandFaults faults) {
+  Connection connection(*this, std::move(faults));
+  backup::BackedUp done;
+  backup::RotationOptions options{
+      .backup = {path}, .on_backup = [&](const backup::BackedUp& stored) { done = stored; }};
+  if (keep > 0) {
+    options.keep = metadata::KeepRules{{.count = keep}};
+    allow_pruning(path, keep);
+  }
+  kept_max_.erase(path);
+  const auto outcome = co_await backup::back_up_and_prune(connection.repository, client, options);
+  if (!done.manifest.is_complete()) co_return fail(outcome.error().as(Code::kUnavailable));
+  if (done.manifest.number != 0) {
+    acknowledged_[done.manifest.number] = path;
+    ++tally["backups"];
+  }
+  if (!outcome) co_return fail(outcome.error());
+  if (keep > 0) kept_max_[path] = keep;
+  co_return done;
+}
+
+Task<Result<void>> BackupSite::prune(uint32_t keep, CommandFaults faults) {
+  Connection connection(*this, std::move(faults));
+  allow_pruning("", keep);
+  const bool may_be_empty = acknowledged_.empty();
+  const metadata::KeepRule rule{.count = keep};
+  const auto pruned = co_await backup::prune(connection.repository, {.keep = {rule}});
+  if (pruned) ++tally["backup_prunes"];
+  if (pruned || (may_be_empty && pruned.error().is(Code::kNotFound))) co_return Result<void>();
+  co_return fail(pruned.error());
+}
+
+Task<Result<backup::Verified>> BackupSite::repair(CommandFaults faults) {
+  Connection connection(*this, std::move(faults));
+  ++tally["backup_repairs"];
+  co_return co_await backup::verify(connection.repository, {.repair = true});
+}
+
+Task<Result<backup::Restored>> BackupSite::restore(uint64_t number,
+                                                   backup::RestoreOptions options) {
+  Connection connection(*this, {});
+  CO_TRY(selection, co_await backup::select(connection.repository, number, ""));
+  Result<void> failure;
+  options.observer.fails = [&](const Error& error) { failure = fail(error); };
+  CO_TRY(done, co_await backup::restore(connection.repository, client, selection, options));
+  CO_TRY_VOID(failure);
+  co_return done;
+}
+
+Task<> BackupSite::check_store() {
+  Connection connection(*this, {.proxy = ProxyFault()});
+  const auto report = [this](const Error& error) {
+    violations.add(Oracle::kBackup, "the store of {}: {}", proxy.address().host, error.message);
+  };
+  const auto verified =
+      co_await backup::verify(connection.repository, {.observer = {.fails = report}});
+  if (!verified && !acknowledged_.empty()) report(verified.error());
+  const auto stored = co_await connection.repository.manifests();
+  if (!stored) co_return report(stored.error());
+  const auto count_after = [&](const std::string& path, uint64_t number) {
+    return std::ranges::count_if(stored->intact, [&](const backup::Manifest& manifest) {
+      return manifest.is_complete() && manifest.path == path && manifest.number > number;
+    });
+  };
+  std::erase_if(acknowledged_, [&](const auto& known) {
+    const auto& [number, path] = known;
+    if (std::ranges::count(stored->intact, number, &backup::Manifest::number) > 0) return false;
+    const auto expires = [&](const auto& rule) {
+      return (rule.first.empty() || rule.first == path) && count_after(path, number) >= rule.second;
+    };
+    if (std::ranges::none_of(kept_min_, expires))
+      violations.add(Oracle::kBackup, "backup {} of {} is gone, though no rule expired it", number,
+                     path);
+    return true;
+  });
+  kept_min_.clear();
+  for (const auto& [path, keep] : std::exchange(kept_max_, {}))
+    if (count_after(path, 0) > keep)
+      violations.add(Oracle::kBackup,
+                     "a backup of {} with --keep {} has succeeded, and left {} backups", path, keep,
+                     count_after(path, 0));
+}
+
+}  // namespace dogfs::sim

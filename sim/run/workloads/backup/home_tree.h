@@ -1,0 +1,46 @@
+#pragma once
+// A bucket of home directories, whose modes and settings change: its generated changes, its state
+// as a client reads it, and the oracle for a restore into the changed tree.
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/base/random.h"
+#include "nodes/client/client.h"
+#include "sim/check/violation.h"
+
+namespace dogfs::sim {
+
+// Below the bucket; parents come first.
+inline constexpr std::array kHomeDirectories{"", "/ann", "/ben", "/ann/mail"};
+
+struct HomeEntry {
+  bool is_directory = false;
+  uint32_t mode = 0;
+  std::string bytes = {};
+  std::string settings = {};  // a directory's access policy and quota
+  bool operator==(const HomeEntry&) const = default;
+};
+using HomeTree = std::map<std::string, HomeEntry>;  // by path
+
+// Makes the directories that are missing, and then a few changes.
+Task<Result<void>> change_home_tree(Random& random, nodes::Client& client, std::string top);
+// Empty if `top` is missing.
+Task<Result<HomeTree>> read_home_tree(nodes::Client& client, std::string top);
+// The bytes and the modes at and below `top`.
+HomeTree home_subtree(HomeTree tree, const std::string& top);
+
+struct HomeRestore {
+  std::string path;  // that was restored in place
+  bool mirror = false;
+  HomeTree saved = {};
+  HomeTree before = {};
+  HomeTree after = {};
+  std::set<std::string> reported = {};  // "PATH SETTING" for each change that the restore printed
+};
+void check_home_restore(const HomeRestore& restore, Violations& violations);
+
+}  // namespace dogfs::sim

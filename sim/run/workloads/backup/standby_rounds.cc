@@ -1,0 +1,205 @@
+#include "sim/run/workloads/backup/standby_rounds.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/namespace/api/objects/labels.h"
+#include "core/namespace/api/objects/lock_labels.h"
+#include "nodes/client/memory_stream.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
+#include "nodes/transport/session.h"
+#include "sim/run/workloads/backup/source_tree.h"
+
+namespace dogfs::sim {
+namespace {
+
+constexpr int kSourceChangesPerRound = 8;
+
+class StandbyRounds final : public BackupRounds {
+ public:
+  StandbyRounds(BackupSite& site, std::string top, bool versioned)
+      : site_(site), top_(std::move(top)), versioned_(versioned) {}
+
+  Task<Result<void>> play(bool in_doubt) override {
+    CO_TRY_VOID(co_await change());
+    CO_TRY(before, co_await describe_tree(client_, top_));
+    const uint64_t previous = site_.newest();
+    co_await run_interrupted_commands();
+    co_await site_.check_store();
+    if (site_.newest() <= previous) CO_TRY_VOID(co_await site_.back_up(top_));
+    if (in_doubt) {
+      CO_TRY(after, co_await describe_tree(client_, top_));
+      if (after != before) co_return Result<void>();
+    }
+    describe_backups_after(previous, before);
+    const auto back =
+        static_cast<ptrdiff_t>(random_.chance(1, 4) ? random_.below(described_.size()) : 0);
+    co_return co_await mirror(std::next(described_.rbegin(), back)->first);
+  }
+
+  Task<Result<void>> finish() override {
+    CO_TRY_VOID(co_await change());
+    CO_TRY(tree, co_await describe_tree(client_, top_));
+    const uint64_t previous = site_.newest();
+    CO_TRY_VOID(co_await site_.back_up(top_));
+    CO_TRY(again, co_await site_.back_up(top_));
+    if (again.data_sent > 0)
+      violations_.add(Oracle::kBackup, "a backup of the unchanged {} has sent data", top_);
+    co_await site_.check_store();
+    describe_backups_after(previous, tree);
+    for (const auto& [number, path] : site_.acknowledged()) CO_TRY_VOID(co_await mirror(number));
+    CO_TRY(snapshots, co_await nodes::list_tree_snapshots(client_));
+    // A request that timed out may have added a second snapshot.
+    if (const auto count = std::ranges::count(snapshots, standby_, &metadata::TreeSnapshot::path);
+        count > 2)
+      violations_.add(Oracle::kBackup, "mirrors have left {} snapshots of {}", count, standby_);
+    CO_TRY_VOID(co_await fail_back(std::move(tree)));
+    if (versioned_) CO_TRY_VOID(co_await mirror_over_legal_hold(again.manifest.number));
+    co_return Result<void>();
+  }
+
+ private:
+  Task<Result<void>> set_xattr(std::string path, std::string name, std::string value) {
+    const metadata::LabelChange label{metadata::LabelKind::kXattr, std::move(name),
+                                      std::move(value)};
+    CO_TRY_VOID(co_await client_.set_attributes({.path = path, .labels = {label}}));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> change() {
+    if (site_.newest() == 0) {
+      CO_TRY_VOID(co_await client_.put_parts().session.execute(metadata::EnableMounts{}));
+      CO_TRY_VOID(co_await client_.make_directory(top_, true, {}));
+    }
+    if (versioned_)
+      CO_TRY_VOID(co_await set_xattr(top_, std::string(metadata::kVersioningLabel),
+                                     random_.chance(1, 5) ? "Suspended" : "Enabled"));
+    for (int i = 0; i < kSourceChangesPerRound; ++i) {
+      const auto changed = co_await change_source_tree(site_.env, client_, top_);
+      if (!changed && backup::is_transient(changed.error())) co_return changed;
+    }
+    co_return Result<void>();
+  }
+
+  void describe_backups_after(uint64_t previous, const TreeDescription& tree) {
+    std::erase_if(described_,
+                  [&](const auto& known) { return !site_.acknowledged().contains(known.first); });
+    for (const auto& [number, path] : site_.acknowledged())
+      if (number > previous) described_[number] = tree;
+  }
+
+  // The loser of a race loses its lock, and with it its snapshot and perhaps packs.
+  void check_explained(const Error& error) {
+    const bool has_lost = error.is(Code::kPrecondition) || backup::is_damage(error);
+    if (!backup::is_transient(error) && !error.is(Code::kNoSpace) && !(is_racing_ && has_lost))
+      violations_.add(Oracle::kBackup, "no fault explains a failed command on the store of {}: {}",
+                      top_, error);
+  }
+
+  Task<> try_backup(StoreInterruption interruption = {}) {
+    const auto done = co_await site_.back_up(top_, 0, {std::move(interruption)});
+    if (!done) check_explained(done.error());
+  }
+
+  Task<> try_prune(StoreInterruption interruption = {}) {
+    const auto keep = static_cast<uint32_t>(random_.between(1, 3));
+    const auto done = co_await site_.prune(keep, {std::move(interruption)});
+    if (!done) check_explained(done.error());
+  }
+
+  Task<> run_interrupted_commands() {
+    const auto race = [this](bool of_prune) {
+      return [this, of_prune] {
+        ++site_.tally["backup_races"];
+        is_racing_ = true;
+        return of_prune ? try_prune() : try_backup();
+      };
+    };
+    is_racing_ = false;
+    const bool early = random_.chance(1, 2);
+    switch (random_.below(6)) {
+      case 0: co_return co_await try_backup({.at = "put packs/", .is_full = true});
+      case 1: co_return co_await try_backup({.at = "", .passes = random_.below(10)});
+      case 2: co_return co_await try_prune({.at = "", .passes = random_.below(16)});
+      case 3:
+        co_return co_await try_backup(
+            {.at = early ? "put pending/" : "put backups/", .meanwhile = race(true)});
+      case 4:
+        // The first run leaves packs that the prune dooms, and that the second run could use.
+        co_await try_backup({.at = "put pending/", .is_full = true});
+        co_return co_await try_prune(
+            {.at = early ? "put doomed/" : "remove packs/", .meanwhile = race(false)});
+      default:
+        is_racing_ = true;
+        co_await perform_all(site_.env, 3, 3,
+                             [this](size_t i) { return i == 0 ? try_prune() : try_backup(); });
+    }
+  }
+
+  Task<Result<void>> compare(uint64_t number, TreeDescription wanted, std::string copy) {
+    CO_TRY(found, co_await describe_tree(client_, copy));
+    for (const auto& [name, text] : found) wanted.try_emplace(name);
+    for (const auto& [name, text] : wanted)
+      if (found[name] != text)
+        violations_.add(Oracle::kBackup, "in backup {}, {} was {:?}; its mirror {} has {:?}",
+                        number, name, text, copy, found[name]);
+    ++site_.tally["backups_restored"];
+    co_return Result<void>();
+  }
+
+  // A backup has no description if a late change may have reached the tree while it was made.
+  Task<Result<void>> mirror(uint64_t number) {
+    CO_TRY_VOID(co_await site_.restore(number, {.to = standby_, .mirror = true}));
+    if (described_.contains(number))
+      CO_TRY_VOID(co_await compare(number, described_[number], standby_));
+    CO_TRY(left, co_await site_.restore(number, {.to = standby_, .mirror = true, .dry_run = true}));
+    if (left.files + left.removed > 0)
+      violations_.add(Oracle::kBackup,
+                      "a second mirror of backup {} of {} would write {} files and remove {}",
+                      number, top_, left.files, left.removed);
+    co_return Result<void>();
+  }
+
+  // The standby equals the tree, so the way back has no data to move.
+  Task<Result<void>> fail_back(TreeDescription tree) {
+    CO_TRY(saved, co_await site_.back_up(standby_));
+    const uint64_t number = saved.manifest.number;
+    CO_TRY(done, co_await site_.restore(number, {.to = top_, .mirror = true, .force = true}));
+    if (done.bytes > 0)
+      violations_.add(Oracle::kBackup, "the way back to the unchanged {} has moved {} bytes", top_,
+                      done.bytes);
+    co_return co_await compare(number, std::move(tree), top_);
+  }
+
+  Task<Result<void>> mirror_over_legal_hold(uint64_t number) {
+    const std::string held = top_ + "/held";
+    const std::string label(metadata::kLegalHoldLabel);
+    nodes::MemorySource source(std::string("evidence"));
+    CO_TRY_VOID(co_await client_.put(held, source, {}));
+    CO_TRY_VOID(co_await set_xattr(held, label, "ON"));
+    const auto mirrored = co_await site_.restore(number, {.mirror = true, .force = true});
+    CO_TRY_VOID(co_await set_xattr(held, label, "OFF"));  // fails if the file is gone
+    if (!mirrored) co_return fail(mirrored.error());
+    co_return Result<void>();
+  }
+
+  BackupSite& site_;
+  nodes::Client& client_ = site_.client;
+  Random& random_ = site_.env.random();
+  Violations& violations_ = site_.violations;
+  const std::string top_;
+  const std::string standby_ = top_ + "-standby";
+  const bool versioned_;
+  std::map<uint64_t, TreeDescription> described_;  // by backup
+  bool is_racing_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<BackupRounds> standby_rounds(BackupSite& site, std::string top, bool versioned) {
+  return std::make_unique<StandbyRounds>(site, std::move(top), versioned);
+}
+
+}  // namespace dogfs::sim
