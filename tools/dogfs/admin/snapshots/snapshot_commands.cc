@@ -9,6 +9,7 @@
 #include "core/env/env.h"
 #include "core/http/date.h"
 #include "core/namespace/api/schedules/dated_name.h"
+#include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "nodes/client/procedures/restoring/restore_target.h"
 #include "nodes/client/snapshots/snapshot_parts.h"
 #include "nodes/health/schedules.h"
@@ -69,6 +70,11 @@ Task<Result<void>> create_snapshot_as_asked(Context context, TreeSnapshotRequest
     context.output.note(
         fmt::format("the snapshot lacks the last appended records of {}; see: dogfs status",
                     counted(made.unsealed_files, "file")));
+  if (made.number < metadata::kManySnapshots) co_return Result<void>();
+  const auto all = co_await nodes::list_tree_snapshots(context.client);
+  if (all && all->size() >= metadata::kManySnapshots)
+    context.output.note(fmt::format("{}; {}", metadata::many_snapshots_warning(all->size()),
+                                    metadata::kFewerSnapshotsAdvice));
   co_return Result<void>();
 }
 
