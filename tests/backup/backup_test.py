@@ -4,12 +4,14 @@
 """
 
 import itertools
+import json
 import os
 import re
 import unittest
 
 from every_kind import VERSIONING, mounted, s3
 from fake_store import FakeStore
+from local_gateway import LocalGateway
 
 
 class Backups(mounted.MachineCase):
@@ -19,7 +21,7 @@ class Backups(mounted.MachineCase):
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.up(*mounted.SMALL, "--gateway")
         cls.cluster.environment |= {"DOGFS_BACKUP_KEY_FILE": "key", "AWS_ACCESS_KEY_ID": "id",
-                                    "AWS_SECRET_ACCESS_KEY": "secret"}
+                                    "AWS_SECRET_ACCESS_KEY": "secret", "AWS_MAX_ATTEMPTS": "3"}
         cls.dogfs = cls.cluster.dogfs
         cls.dogfs("backup", "key", "key")
 
@@ -154,6 +156,127 @@ class Backups(mounted.MachineCase):
         self.assert_standby_has("changing", data)
         self.assert_standby_has("folder/dog", self.data)
 
+    def numbers(self):
+        return [row["backup"] for row in self.cluster.rows("backup", "list", self.store.url)]
+
+    def test_keep_prunes_only_its_own_directory(self):
+        for _ in range(2):
+            self.dogfs(*self.backup)
+            self.dogfs("backup", self.top + "/folder", self.store.url, "--keep", 1)
+        self.dogfs(*self.prune, "--keep", 1, "--path", self.top + "/folder")
+        self.assertEqual(self.numbers(), [1, 3, 4])
+
+    def test_a_failed_prune_is_recorded_as_a_failure(self):
+        self.dogfs(*self.backup)
+        self.store.refuse("DELETE", 403, "AccessDenied")
+        self.assertEqual(self.cluster.run(*self.backup, "--keep", 1, "--every", "1d").returncode, 5)
+        (run,) = (row for row in self.cluster.rows("snapshot", "schedule")
+                  if row["name"].startswith(self.top))
+        self.assertIn("backup 2 is complete, but its prune failed", run["failure"])
+        self.assertNotIn("succeeded", run)
+
+    def test_keep_prunes_a_full_store_but_spares_the_kept_backups(self):
+        for _ in range(4):
+            self.dogfs(*self.backup)
+            data = self.put("folder/dog")
+
+        def used():
+            return sum(map(len, self.store.objects.copy().values()))
+
+        capacity = used()
+        self.store.intercept = lambda request, handler: (
+            used() + int(handler.headers["content-length"]) > capacity
+            and request.startswith("PUT") and (507, b""))
+        self.assertIn(b"lower --keep", self.cluster.run(*self.backup, "--keep", 4).stderr)
+        self.assertEqual(self.numbers(), [1, 2, 3, 4])
+        self.dogfs(*self.backup, "--keep", 2)
+        self.assertEqual(self.numbers(), [4, 5])
+        self.dogfs(*self.mirror)
+        self.assert_standby_has("folder/dog", data)
+
+    def test_a_backup_to_a_copy_of_the_store_spares_the_snapshot_of_a_running_backup(self):
+        self.dogfs(*self.backup)
+        copy = FakeStore()
+        self.addCleanup(copy.close)
+        copy.objects.update(self.store.objects)
+        left = []
+
+        def back_up_to_the_copy(request):
+            if request.startswith("PUT pending/"):
+                self.dogfs("backup", self.top, copy.url)
+                left.extend(self.cluster.rows("snapshot", "list", self.top))
+
+        self.store.meddle = back_up_to_the_copy
+        self.dogfs(*self.backup)
+        self.assertEqual(len(left), 1)
+
+    def test_a_store_in_the_saved_tree_is_left_out_but_its_copy_is_saved(self):
+        home = self.cluster.directory / "gateway"
+        key = json.loads((home / "root-key.json").read_text())
+        url = f"http://{(home / 'address').read_text().strip()}{self.top}/folder"
+        keys = {"AWS_ACCESS_KEY_ID": key["access_key"], "AWS_SECRET_ACCESS_KEY": key["secret_key"]}
+        for _ in range(2):
+            said = self.dogfs("backup", self.top, url, "--json", variables=keys)
+            self.assertIn(b"left out", said)
+            self.assertEqual(json.loads(said.splitlines()[-1])["files"], 1)
+        self.dogfs("cp", "-r", self.top + "/folder", self.top + "/copy")
+        self.dogfs("backup", self.top, url, variables=keys)
+        found = self.dogfs("backup", "find", url, "format", "--json", variables=keys)
+        self.assertEqual(json.loads(found)["path"], self.top + "/copy/format")
+
+    def names(self, command, *words):
+        return [(row["backup"], row["path"].removeprefix(self.top))
+                for row in self.cluster.rows("backup", command, self.store.url, *words)]
+
+    def test_ls_and_find_show_which_backups_hold_a_lost_file(self):
+        self.local.mkdir()
+        for number in range(100):
+            (self.local / f"{number:02}").touch()
+        self.dogfs("sync", self.local, f"dogfs:{self.top}/many")
+        s3(self.cluster.s3(), "PUT", self.top + "?versioning", VERSIONING)
+        for _ in range(2):
+            self.dogfs(*self.backup)
+        self.dogfs("rm", "-r", self.top + "/folder")
+        self.dogfs(*self.backup)
+        for wanted in "dog", "d*", self.top + "/folder/dog", self.top + "/*/dog":
+            self.assertEqual(self.names("find", wanted), [(1, "/folder/dog"), (2, "/folder/dog")])
+        self.assertEqual(self.names("find", self.top + "/folder/dog", "--versions")[2:],
+                         [(3, "/folder/dog")] * 2)
+        for name in "/many/00", "/many/57", "/many/99":
+            self.assertEqual(self.names("ls", self.top + name), [(3, name)])
+        self.assertEqual(self.names("ls"), [(3, "/many")])
+        self.assertEqual(len(self.names("ls", "-r", "--backup", 1)), 103)
+        self.fails(("backup", "ls", self.store.url, self.top + "/folder"), 3, "backup find")
+        self.fails(("backup", "ls", self.store.url, "--backup", 9), 3, "no backup 9")
+        self.fails(("backup", "find", self.store.url, "cat"), 3, "3 backups")
+        for pack in self.store.names("packs/tree"):
+            del self.store.objects[pack]
+        self.fails(("backup", "find", self.store.url, "dog"), 7, "damaged")
+
+    def test_files_beyond_the_path_limits_are_saved_and_checked(self):
+        for name, chain in ("deep", "/d" * 130), ("long", ("/" + "l" * 250) * 10):
+            self.dogfs("mkdir", "-p", f"{self.top}/{name}{chain}", f"{self.top}/moved{chain}")
+            data = self.put(f"moved{chain}/bone")
+            self.dogfs("mv", self.top + "/moved", f"{self.top}/{name}{chain}/moved")
+        self.assertEqual(self.summary("fsck", self.top, "--names-only")["files"], 3)
+        self.assertEqual(self.follow()["bytes"], 60_000)
+        self.assertEqual(len(self.names("find", "bone")), 2)
+        self.dogfs("mv", f"{self.standby}/long{chain}/moved", self.standby + "/moved")
+        self.assert_standby_has(f"moved{chain}/bone", data)
+
+    def test_piled_up_snapshots_stop_neither_a_backup_nor_a_restore(self):
+        with LocalGateway(mounted.PROGRAM, shape="--meta 1 --chunk 1 --policy rep-1") as full:
+            full.run("mkdir", "/top")
+            for number in range(4001):
+                answer = full.ask("POST", "/snapshots", {"path": "/top", "name": str(number)})
+                self.assertEqual(answer.status < 300, number < 4000, answer.body)
+            self.assertIn(b"reserved for backups and restores", answer.body)
+            full.run("mkdir", "/top/mistake")
+            full.run("snapshot", "restore", "/top", "1")
+            said = full.run("backup", "/", str(self.local), "--json", "--every", "1d",
+                            "--key-file", str(self.cluster.place / "key"))
+            self.assertIn("has 4001 snapshots", said)
+
     def test_a_restore_removes_nothing_and_a_mirror_spares_a_standby_in_use(self):
         self.follow()
         self.put("folder/dog")
@@ -236,7 +359,8 @@ class Backups(mounted.MachineCase):
         self.assertRegex(done.stderr.decode(), "(?s)folder/dog.*backup 2 is incomplete")
         self.assertEqual(self.summary(*self.prune, "--keep", 1)["removed"], [])
         self.fails((*self.mirror, "--backup", 2), 4, "incomplete")
-        self.assertEqual(self.summary(*self.mirror)["backup"], 1)
+        self.fails(self.mirror, 6, "behind")
+        self.assert_standby_has("folder/dog", self.data)
         self.dogfs(*self.restore, self.top + "/other", "--backup", 2, "--into", self.local)
         self.assertEqual((self.local / "other").read_bytes(), other)
         self.dogfs("rm", self.top + "/folder/dog")
@@ -313,7 +437,7 @@ class Backups(mounted.MachineCase):
             self.assertEqual(self.follow()["bytes"], len(data))
         s3(signer, "DELETE", bucket + "/a/key")
         self.assertEqual(self.follow()["bytes"], 0)
-        self.fails((*self.mirror, "--backup", 1), 5, "legal hold")
+        self.assertEqual(self.summary(*self.mirror, "--backup", 1)["locked"], 1)
         self.assertEqual(s3(signer, "GET", self.standby + "?versions").body.count(b"<Version>"), 2)
 
 
