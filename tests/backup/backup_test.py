@@ -238,7 +238,7 @@ class Backups(mounted.MachineCase):
             self.dogfs(*self.backup)
         self.dogfs("rm", "-r", self.top + "/folder")
         self.dogfs(*self.backup)
-        for wanted in "dog", "d*", self.top + "/folder/dog", self.top + "/*/dog":
+        for wanted in "d*", "folder/dog", "/**/dog", self.top + "/folder/dog", self.top + "/*/dog":
             self.assertEqual(self.names("find", wanted), [(1, "/folder/dog"), (2, "/folder/dog")])
         self.assertEqual(self.names("find", self.top + "/folder/dog", "--versions")[2:],
                          [(3, "/folder/dog")] * 2)

@@ -42,6 +42,27 @@ Result<std::string> browsed_path(const std::string& typed) {
                                                                               : remote_path(typed);
 }
 
+bool matches_saved_name(std::string_view pattern, std::string_view name) {
+  return name == pattern || matches_pattern(pattern, name);
+}
+
+// The pattern "**" stands for any number of names.
+bool matches_saved_path(const std::vector<std::string>& patterns, const std::string& path) {
+  const auto names = backup::saved_names(path).value_or(std::vector<std::string>());
+  std::vector<bool> fits(names.size() + 1);  // the patterns so far match so many leading names
+  fits[0] = true;
+  for (const std::string& pattern : patterns) {
+    if (pattern == "**") {
+      std::fill(std::ranges::find(fits, true), fits.end(), true);
+      continue;
+    }
+    for (size_t i = names.size(); i > 0; --i)
+      fits[i] = fits[i - 1] && matches_saved_name(pattern, names[i - 1]);
+    fits[0] = false;
+  }
+  return fits.back();
+}
+
 // One run of either command.
 class BrowseCommand {
  public:
@@ -72,13 +93,16 @@ class BrowseCommand {
   }
 
   Task<Result<void>> find() {
-    const bool is_path = request_.path.contains('/');
-    CO_TRY(path, browsed_path(is_path ? request_.path : "/"));
+    CO_TRY(path, browsed_path(request_.path));
+    const bool is_absolute =
+        request_.path.starts_with('/') || request_.path.starts_with("dogfs:") || path == "/";
     CO_TRY_VOID(co_await read_store());
-    if (is_path) CO_TRY_VOID(co_await find_path(path));
+    if (is_absolute)
+      CO_TRY_VOID(co_await find_path(path));
+    else
+      path.insert(0, "/**");
     // As in other commands, a path that exists wins over its meaning as a pattern.
-    if (!is_path || (printed_ == 0 && is_pattern(path)))
-      CO_TRY_VOID(co_await find_pattern(is_path ? path : request_.path));
+    if (printed_ == 0 && is_pattern(path)) CO_TRY_VOID(co_await find_pattern(path));
     if (printed_ > 0 || is_damaged_) co_return Result<void>();
     co_return fail(Code::kNotFound, "{} was not found in {}; try a pattern such as '*report*'{}",
                    metadata::shown(request_.path), counted(backups_.size(), "backup"),
@@ -145,24 +169,19 @@ class BrowseCommand {
     co_return Result<void>();
   }
 
-  // The pattern is for a name in any directory, or for a whole path.
   Task<Result<void>> find_pattern(std::string pattern) {
-    const auto last_name = [](const std::string& path) { return path.substr(path.rfind('/') + 1); };
-    const bool is_path = pattern.contains('/');
+    CO_TRY(patterns, backup::saved_names(pattern));
     backup::BrowseOptions search = options();
     search.recursive = true;
-    search.matches = [wanted = last_name(pattern)](std::string_view name) {
-      return name == wanted || matches_pattern(wanted, name);
-    };
+    search.matches = std::bind_front(matches_saved_name, patterns.back());
     search.found = [&](const auto& manifest, const std::string& path, const auto& record) {
-      if (!is_path || matches_path(pattern, path)) print(manifest, path, record);
+      if (matches_saved_path(patterns, path)) print(manifest, path, record);
     };
-    std::string fixed = is_path ? pattern : "/";
+    std::string fixed = pattern;
     while (is_pattern(fixed)) fixed = parent_path(fixed);
     backup::Browser browser(repository_, search);
     for (const backup::Manifest& manifest : backups_) {
-      if (manifest.path != "/" && search.matches(last_name(manifest.path)))
-        search.found(manifest, manifest.path, manifest.root);
+      search.found(manifest, manifest.path, manifest.root);
       const std::string top =
           metadata::is_at_or_below(manifest.path, fixed) ? manifest.path : fixed;
       CO_TRY(records, co_await browser.look_up(&manifest, top));
@@ -241,7 +260,7 @@ void add_backup_browse_commands(CLI::App& backup, Output& output) {
       .flag("-r,-R,--recursive", request->recursive, "Also list the directories below");
   add("find", "Show the backups that hold a path or a name", &BrowseCommand::find)
       .argument("PATH", request->path,
-                "A path, or a name in any directory; both may have * ? [a-z]")
+                "A path from /, or the end of a path; it may have * ** ? [a-z]")
       .number("--backup", request->number, "Search only this backup");
 }
 
