@@ -266,6 +266,7 @@ dogfs_script_test(backup_surroundings_test tests/backup/surroundings_test.py ${p
 dogfs_script_test(restored_cluster_test tests/backup/restored_cluster_test.py ${program})
 dogfs_script_test(restore_test         tests/backup/restore_test.py     ${program})
 dogfs_script_test(backup_stores_test   tests/backup/stores_test.py      ${program})
+dogfs_script_test(backup_decoder_test  tests/backup/decoder_test.py     ${program})
 dogfs_script_test(rules_table_test     tests/rules/table_test.py        ${program} --quick)
 dogfs_script_test(snapshots_test       tests/snapshots/interfaces_test.py ${program})
 dogfs_script_test(snapshot_pgbench_test tests/snapshots/pgbench_test.py ${program})
