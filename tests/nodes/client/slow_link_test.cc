@@ -90,6 +90,50 @@ TEST_CASE("a slow read turns to another replica when its server dies long after 
   CHECK(cluster.finish(35s));
 }
 
+TEST_CASE("a distant reader fetches no parity while its link stalls all shards") {
+  const std::string bytes = pattern(limits::kMiB, 1);
+  LocalCluster cluster(with_default_layout("rs-4-2"));
+  sim::Fabric& fabric = cluster.world.fabric();
+  fabric.set_link(cluster.client_host, {.down_bytes_per_second = 250'000, .latency = 20ms});
+  bool stalled = false;
+  cluster.start([&](Env&, Client& client) -> Task<> {
+    co_await put_at_full_width(client, 0, &bytes);
+    for (int server = 1; server <= 6; ++server) {
+      cluster.chunk(server).disk_model().set_cache_misses(0);
+      fabric.clog(cluster.chunk(server), cluster.client_host, 2500ms);
+    }
+    stalled = true;
+    co_await get_and_compare(client, 0, &bytes);
+  });
+  for (int step = 0; step < 600 && !stalled; ++step) cluster.world.run_for(100ms);
+  cluster.world.run_for(1s);
+  fabric.heal();
+  REQUIRE(cluster.finish(30s));
+  int sources = 0;
+  for (int server = 1; server <= 6; ++server)
+    if (fabric.traffic(cluster.chunk(server), cluster.client_host).bytes_sent > 10'000) ++sources;
+  CHECK_EQ(sources, 4);
+}
+
+TEST_CASE("an upload goes on after a reconnect, although one frame outlasts the server's limit") {
+  const std::string bytes = pattern(limits::kMiB, 1);
+  LocalCluster cluster({.chunks = 1, .policy = "rep-1", .cell_bytes = limits::kCellBytesMax});
+  sim::Fabric& fabric = cluster.world.fabric();
+  fabric.set_link(cluster.client_host, {.up_bytes_per_second = 20'000});
+  const auto arrived = [&] {
+    return fabric.traffic(cluster.client_host, cluster.chunk(1)).bytes_arrived;
+  };
+  cluster.start([&](Env&, Client& client) { return put_at_full_width(client, 0, &bytes); });
+  cluster.world.run_for(10s);
+  const uint64_t before = arrived();
+  REQUIRE_GT(before, 50'000);
+  Random random(1);
+  for (int reset = 0; reset < 100 && fabric.reset_one(random);) ++reset;
+  REQUIRE(cluster.finish(200s));
+  CHECK_GT(arrived() - before, bytes.size());
+  CHECK_LT(arrived() - before, bytes.size() * 3 / 2);
+}
+
 TEST_CASE("hedges that never win add a fortieth to the bytes that are read") {
   HedgeBudget budget;
   int hedges = 0;

@@ -7,6 +7,7 @@
 
 #include "core/env/nursery.h"
 #include "sim/check/content.h"
+#include "sim/world/congestion_window.h"
 #include "sim/world/fabric.h"
 #include "sim/world/host.h"
 
@@ -129,6 +130,22 @@ TEST_CASE("a window doubles in each round trip, and starts again after idleness"
   CHECK(hosts.send(pipe, bytes) / 50ms == 1);
   hosts.world.run_for(5s);
   CHECK(hosts.send(pipe, bytes) / 50ms == 5);
+}
+
+TEST_CASE("a queue ends slow start only with enough samples, and the window still grows") {
+  CongestionWindow window;
+  Instant now{};
+  const auto round = [&](uint64_t bytes, Duration trip) {
+    const uint64_t before = window.bytes();
+    window.note_flight(bytes);
+    window.acknowledge(bytes, now, now + trip);
+    now += trip;
+    return 100 * window.bytes() / before;
+  };
+  for (int i = 0; i < 4; ++i) round(window.bytes(), 80ms);
+  round(100, 120ms);
+  CHECK(round(window.bytes(), 80ms) == 200);
+  CHECK(round(window.bytes(), 120ms) == 105);
 }
 
 TEST_CASE("a send buffer bounds the bytes of a round trip at 4 MiB") {
