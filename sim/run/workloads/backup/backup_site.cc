@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "nodes/backup/upkeep.h"
 
@@ -16,6 +17,15 @@ backup::S3StoreOptions store_options_of(BackupSite& site) {
     endpoint.session_token = "temporary";
   }
   return {.endpoint = std::move(endpoint), .bucket = kForeignBucket};
+}
+
+// After a clock was set back, a backup that is dated later than the newest counts for no rule.
+size_t count_ruled_backups(std::vector<backup::Manifest> stored, const std::string& path) {
+  std::erase_if(stored, [&](const auto& manifest) {
+    return !manifest.is_complete() || manifest.path != path;
+  });
+  return static_cast<size_t>(std::ranges::count_if(
+      stored, [&](const auto& manifest) { return manifest.taken <= stored.back().taken; }));
 }
 
 }  // namespace
@@ -119,10 +129,10 @@ Task<> BackupSite::check_store() {
   });
   kept_min_.clear();
   for (const auto& [path, keep] : std::exchange(kept_max_, {}))
-    if (count_after(path, 0) > keep)
+    if (const size_t left = count_ruled_backups(stored->intact, path); left > keep)
       violations.add(Oracle::kBackup,
                      "a backup of {} with --keep {} has succeeded, and left {} backups", path, keep,
-                     count_after(path, 0));
+                     left);
 }
 
 }  // namespace dogfs::sim
