@@ -1,5 +1,8 @@
 #include "nodes/backup/rotation.h"
 
+#include <array>
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "core/base/mutation.h"
@@ -7,6 +10,9 @@
 
 namespace dogfs::backup {
 namespace {
+
+// Some stores free the space of deleted objects a moment later.
+constexpr std::array<Duration, 3> kPausesForFreedSpace{0s, 2s, 15s};
 
 // Each step reads the store through a Repository of its own, because the steps before have changed
 // it.
@@ -47,6 +53,7 @@ class Rotation {
     // Mutant M6724: the rules of one backup also prune the backups of other paths.
     if (!MUTANT("M6724")) rules.series = Series{cluster, options_.backup.path};
     CO_TRY(pruned, co_await prune(fresh, std::move(rules)));
+    may_gain_space_ = may_gain_space_ || !pruned.removed.empty();
     options_.on_prune(pruned);
     co_return Result<void>();
   }
@@ -55,19 +62,27 @@ class Rotation {
     const auto& notice = repository_.options().notice;
     notice(full.message + "; the prune runs first, and then the backup again");
     CO_TRY(status, co_await client_.cluster_status());
-    // Even a prune that fails halfway may have freed enough.
-    if (const auto pruned = co_await prune_series(status.settings.cluster); !pruned)
-      notice("the prune failed: " + pruned.error().message);
-    auto saved = co_await save();
-    if (!saved && saved.error().is(Code::kNoSpace))
-      saved.error().message +=
-          "; a store must hold the kept backups and one more, so enlarge it or lower --keep";
-    co_return saved;
+    Result<void> pruned = fail(full);
+    for (const Duration pause : kPausesForFreedSpace) {
+      if (pause > 0s) co_await repository_.env().sleep(pause);
+      if (!pruned) pruned = co_await prune_series(status.settings.cluster);
+      if (!pruned) notice("the prune failed: " + pruned.error().message);
+      if (!pruned && pruned.error().is(Code::kNoSpace)) may_gain_space_ = true;
+      // Even a prune that fails halfway may have freed enough.
+      auto saved = co_await save();
+      if (saved || !saved.error().is(Code::kNoSpace)) co_return saved;
+      full = saved.error();
+      if (!may_gain_space_) break;
+    }
+    full.message +=
+        "; a store must hold the kept backups and one more, so enlarge it or lower --keep";
+    co_return fail(full);
   }
 
   Repository& repository_;
   nodes::Client& client_;
   const RotationOptions& options_;
+  bool may_gain_space_ = false;  // a prune has deleted backups, or the store's reserve
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 #pragma once
 // One run of `dogfs backup`: a backup, then a prune of the backups of the same cluster and path.
-// If the store is full, the prune comes first and the backup is tried once more. No backup that the
+// If the store is full, the prune comes first and the backup is tried again. No backup that the
 // rules keep is ever removed to make space.
 
 #include <functional>
