@@ -33,7 +33,7 @@ class HomeRounds final : public BackupRounds {
     CO_TRY_VOID(co_await search());
     const auto& known = site_.acknowledged();
     if (known.empty()) co_return Result<void>();
-    co_return co_await restore(
+    co_return co_await change_and_restore(
         std::next(known.begin(), static_cast<ptrdiff_t>(random_.below(known.size())))->first);
   }
 
@@ -41,9 +41,13 @@ class HomeRounds final : public BackupRounds {
     CO_TRY_VOID(co_await heal());
     CO_TRY_VOID(co_await change_home_tree(random_, client_, top_));
     CO_TRY_VOID(co_await fill_store());
+    CO_TRY_VOID(co_await client_.set_attributes(home_policy_change(top_, true)));
     CO_TRY_VOID(co_await back_up(top_, 0));
+    CO_TRY_VOID(co_await client_.set_attributes(home_policy_change(top_, false)));
+    CO_TRY_VOID(co_await restore(site_.newest()));
     co_await site_.check_store();
-    for (const auto& [number, path] : site_.acknowledged()) CO_TRY_VOID(co_await restore(number));
+    for (const auto& [number, path] : site_.acknowledged())
+      CO_TRY_VOID(co_await change_and_restore(number));
     co_return co_await mirror_deep_tree();
   }
 
@@ -156,10 +160,14 @@ class HomeRounds final : public BackupRounds {
     co_return Result<void>();
   }
 
-  Task<Result<void>> restore(uint64_t number) {
+  Task<Result<void>> change_and_restore(uint64_t number) {
     CO_TRY_VOID(co_await change_home_tree(random_, client_, top_));
     if (random_.chance(1, 3))
       CO_TRY_VOID(co_await client_.remove(random_.chance(1, 2) ? top_ : any_series(), true, true));
+    co_return co_await restore(number);
+  }
+
+  Task<Result<void>> restore(uint64_t number) {
     CO_TRY(before, co_await read_home_tree(client_, top_));
     HomeRestore run{
         .path = site_.acknowledged().at(number), .mirror = random_.chance(1, 3), .before = before};

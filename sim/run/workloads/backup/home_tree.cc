@@ -26,13 +26,7 @@ metadata::Operation generate_home_setting(Random& random, const std::string& top
                                    .mode = kModes.at(random.below(kModes.size()))};
   if (random.chance(1, 3))
     return metadata::SetQuota{directory, {.entries = random.between(100, 103)}};
-  metadata::LabelChange policy{
-      metadata::LabelKind::kXattr, std::string(metadata::kPolicyLabel), {}};
-  if (random.chance(1, 2))
-    policy.value = fmt::format(R"({{"Statement": [{{"Effect": "Allow", "Principal": "*", )"
-                               R"("Action": "s3:GetObject", "Resource": "arn:aws:s3:::{}/*"}}]}})",
-                               top.substr(1));
-  return metadata::SetAttributes{.path = top, .labels = {policy}};
+  return home_policy_change(top, random.chance(1, 2));
 }
 
 // The search bits of group and others that all directories above the path grant.
@@ -81,6 +75,16 @@ const char* flaw_of_home_entry(const HomeRestore& restore, const std::string& pa
 }
 
 }  // namespace
+
+metadata::SetAttributes home_policy_change(const std::string& top, bool is_public) {
+  metadata::LabelChange policy{
+      metadata::LabelKind::kXattr, std::string(metadata::kPolicyLabel), {}};
+  if (is_public)
+    policy.value = fmt::format(R"({{"Statement": [{{"Effect": "Allow", "Principal": "*", )"
+                               R"("Action": "s3:GetObject", "Resource": "arn:aws:s3:::{}/*"}}]}})",
+                               top.substr(1));
+  return metadata::SetAttributes{.path = top, .labels = {policy}};
+}
 
 Task<Result<void>> change_home_tree(Random& random, nodes::Client& client, std::string top) {
   for (const char* leaf : {"/ben", "/ann/mail"})

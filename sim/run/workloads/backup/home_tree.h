@@ -26,6 +26,8 @@ struct HomeEntry {
 };
 using HomeTree = std::map<std::string, HomeEntry>;  // by path
 
+// Sets or deletes a policy that lets anybody read the bucket.
+metadata::SetAttributes home_policy_change(const std::string& top, bool is_public);
 // Makes the directories that are missing, and then a few changes.
 Task<Result<void>> change_home_tree(Random& random, nodes::Client& client, std::string top);
 // Empty if `top` is missing.
