@@ -143,6 +143,15 @@ class Restores(mounted.MachineCase):
                           if row["path"] == self.standby], [forced, routine])
         self.assertEqual(self.dogfs("cat", "--snapshot", forced, copy), b"odd")
 
+    def test_a_dry_run_foresees_refusals(self):
+        restore, _ = self.save()
+        self.dogfs("rm", "-r", self.top + "/home")
+        for options in ("--dry-run",), ():
+            self.assert_fails(self.cluster.run(*restore, "--mirror", *options), 4, "is the source")
+        self.put("/home", b"a file")
+        for options in ("--dry-run",), ():
+            self.assert_fails(self.cluster.run(*restore, *options), 4, "move the file away")
+
     def test_a_standby_says_that_it_is_behind(self):
         self.follow("--every", "1d")
         late = (*self.mirror, "--every", "1s")

@@ -133,8 +133,10 @@ class RestoredCluster(mounted.MachineCase):
            b"<LegalHold><Status>OFF</Status></LegalHold>")
         s3(primary.s3(), "DELETE", "/cases/a/b?versionId=" + case)
         self.assertIn("is locked by a legal hold", perform(follow))
-        standby.dogfs("backup", "restore", self.safe.place / "store", "--mirror", "--force",
-                      key=on_call)  # neither the missing root keys nor --force lock anybody out
+        mirror = ("backup", "restore", self.safe.place / "store", "--mirror")
+        standby.dogfs("admin", "user", "disable", "alice")
+        self.assert_fails(standby.run(*mirror), 4, "alice", "--force")
+        standby.dogfs(*mirror, "--force", key=on_call)  # without root keys, it locks nobody out
         standby.dogfs("cat", "/alices/own", key=alice)
         primary.dogfs("put", "-", "/home/unsaved", given=b"unsaved")
 

@@ -74,7 +74,10 @@ class ClusterRestore {
  private:
   Restored result(Restored counts) const {
     counts.locked = locked_;
-    counts.unreadable_keys = keeps_all_users() ? 0 : users_.unreadable_keys();
+    counts.unreadable_keys =
+        keeps_all_users() || (is_same_cluster() && options_.root_key.secret.empty())
+            ? 0
+            : users_.unreadable_keys();
     counts.failed = crew_.failures();
     counts.first_failure = crew_.first_failure();
     return counts;
@@ -125,8 +128,7 @@ class ClusterRestore {
     co_return co_await plan_parents();
   }
 
-  // Where a backup lacks its parents, a directory that still exists is trusted to protect as
-  // before.
+  // If the backup lacks its parents, a parent that still exists counts as unchanged.
   Task<Result<void>> plan_parents() {
     bool is_private = selection_.lacks_parents() && (wanted_.rules.in_place() || !options_.mirror);
     if (is_private && wanted_.rules.in_place()) {
@@ -159,7 +161,7 @@ class ClusterRestore {
     if (!found) co_return Result<void>();
     const std::string directory = found->image.is_directory ? to_ : procedures::parent_path(to_);
     CO_TRY(saved, co_await procedures::save_target(client_, directory,
-                                                   options_.mirror && !loses_others_files_));
+                                                   options_.mirror && !discards_work_));
     options_.report.saved(saved);
     co_return Result<void>();
   }
@@ -188,8 +190,12 @@ class ClusterRestore {
       co_return fail(Code::kExists,
                      "{:?} is a directory; end --to with a slash, or give it the path of the file",
                      to_);
-    co_return co_await crew_.together(
-        [&](Nursery& children) { return dispatch(children, around, top); });
+    CO_TRY_VOID(co_await crew_.together(
+        [&](Nursery& children) { return dispatch(children, around, top); }));
+    if (pass == RestorePass::kCompare && options_.mirror && has_changes_ && top.present &&
+        is_same_cluster() && wanted_.rules.in_place())
+      demand_force(to_, "is the source of this backup");
+    co_return crew_.state();
   }
 
   static EnclosingDirectory inside(EnclosingDirectory around, const RecordPair& directory,
@@ -220,6 +226,12 @@ class ClusterRestore {
     return holds_users(path) || (selection_.path == "/" && holds_users(saved_path));
   }
 
+  // A store inside the saved tree may have made more folders since the backup.
+  bool is_folder_of_store(const std::string& path) const {
+    return wanted_.rules.in_place() &&
+           procedures::parent_path(path) == selection_.manifest.store_path;
+  }
+
   // A real restore reports a change in the pass that makes it, so a refused restore reports none.
   bool reports(const RecordPair& pair) const {
     return options_.dry_run || pass_ == (pair.saved ? RestorePass::kWrite : RestorePass::kFinish);
@@ -231,6 +243,15 @@ class ClusterRestore {
   }
 
   Task<Result<void>> dispatch(Nursery& children, EnclosingDirectory around, RecordPair pair) {
+    if (!options_.mirror && pair.present && pair.present_image() == nullptr) {
+      const char* kind = pair.has_file() ? "file" : "directory";
+      if (reports(pair))
+        crew_.note_failure(
+            pair.path,
+            {Code::kExists, fmt::format("it is a {0}, and the backup has a {1}; move the {0} away",
+                                        kind, pair.has_file() ? "directory" : "file")});
+      co_return Result<void>();
+    }
     const bool is_serial = DeepPaths::is_below_anchor(pair.path);
     const bool empties_directory =
         pair.has_directory() && options_.mirror && pass_ != RestorePass::kWrite;
@@ -253,11 +274,28 @@ class ClusterRestore {
     co_return Result<void>();
   }
 
-  Task<> visit_file(EnclosingDirectory around, RecordPair pair) {
-    if (holds_users(pair.path)) {
-      users_.adapt_key(pair);
-      if (keeps_all_users() || users_.keeps(pair)) co_return report(pair, pair.present_image());
+  // Prepares the record of a user, key, group or policy. False: the present state stays.
+  bool restores_user(RecordPair& pair) {
+    if (keeps_all_users()) return false;
+    users_.adapt_key(pair);
+    if (!is_same_cluster()) RestoredUsers::add_digest(pair);
+    if (users_.keeps(pair)) {
+      if (pair.saved && pair.path.starts_with("/.users/users/") &&
+          !RestoredUsers::has_same_subject(pair))
+        note_once(
+            fmt::format("this cluster has its own user {:?}, so the saved user of that name cannot "
+                        "log in; as another user, remove this cluster's user and restore again",
+                        pair.saved->name));
+      return false;
     }
+    if (pass_ == RestorePass::kCompare && options_.mirror && RestoredUsers::is_edited(pair))
+      demand_force(pair.path, "was changed since the last restore");
+    return true;
+  }
+
+  Task<> visit_file(EnclosingDirectory around, RecordPair pair) {
+    if (holds_users(pair.path) && !restores_user(pair))
+      co_return report(pair, pair.present_image());
     if (!pair.saved && is_locked(*pair.present)) co_return keep_locked(pair);
     if (pass_ == RestorePass::kFinish) co_return co_await remove(std::move(pair));
     if (pair.saved) wanted_.adapt_file(pair, around.policy, around.keeps_versions);
@@ -314,12 +352,17 @@ class ClusterRestore {
         has_label(present.image.attributes.labels, metadata::kMarkerLabel) ||
         (present.sequence != 0 && is_locked(present)))
       return;
-    loses_others_files_ = true;
-    if (!options_.force)
-      crew_.stop({Code::kPrecondition,
-                  fmt::format("{:?} was not written by a restore, so this place may be in use, and "
-                              "nothing was changed; --force replaces and removes such files",
-                              pair.path)});
+    demand_force(pair.path, "was not written by a restore");
+  }
+
+  // For a mirror that would discard somebody's work.
+  void demand_force(const std::string& path, std::string_view cause) {
+    discards_work_ = true;
+    if (options_.force) return;
+    crew_.stop({Code::kPrecondition,
+                fmt::format("{:?} {}, so this place may be in use, and nothing was changed; check "
+                            "--cluster, or give --force to discard its changes",
+                            path, cause)});
   }
 
   void offer(const RecordPair& pair, bool is_versioned) {
@@ -392,7 +435,8 @@ class ClusterRestore {
     const EnclosingDirectory within = inside(std::move(around), directory, image);
     // The users' directories stay, for this cluster's own users and its list of root keys.
     const bool is_restored =
-        within.dormant_path.empty() && !(within.is_leaving && holds_users(within.path));
+        within.dormant_path.empty() &&
+        !(within.is_leaving && (holds_users(within.path) || is_folder_of_store(within.path)));
     const uint64_t moves = deep_.moves();
     Result<void> done;
     if (is_restored && pass_ != RestorePass::kFinish)
@@ -513,7 +557,7 @@ class ClusterRestore {
   uint64_t locked_ = 0;
   bool has_changes_ = false;
   bool needs_space_ = false;
-  bool loses_others_files_ = false;  // files that no restore has written
+  bool discards_work_ = false;
   bool may_remove_ = false;
   std::set<std::string> notes_;
 };

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "core/base/digest.h"
 #include "core/env/env.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/trust/trust.h"
@@ -12,6 +13,8 @@
 
 namespace dogfs::backup {
 namespace {
+
+constexpr std::string_view kRecordDigestLabel = "s3.restore-record";
 
 std::string users_record_path(std::string_view kind, std::string_view name) {
   return fmt::format("{}/{}/{}", nodes::kUsersHome, kind, name);
@@ -24,6 +27,10 @@ bool is_record_of_kind(const RecordPair& record, std::string_view kind) {
 std::string users_text_in(const metadata::EntryImage& image) {
   return find_label(image.attributes.labels, metadata::LabelKind::kXattr, nodes::kRecordLabel)
       .value_or("");
+}
+
+std::string digest_of_users_text(const metadata::EntryImage& image) {
+  return fmt::format("{:016x}", Digest().add(users_text_in(image)).value());
 }
 
 }  // namespace
@@ -85,6 +92,21 @@ bool RestoredUsers::has_same_subject(const RecordPair& record) {
   if (is_record_of_kind(record, nodes::kUserKind))
     return nodes::read_user("", saved).id == nodes::read_user("", present).id;
   return is_record_of_kind(record, nodes::kKeyKind) || saved == present;
+}
+
+// Access keys get no digest, because a new root key rewrites their records.
+void RestoredUsers::add_digest(RecordPair& record) {
+  if (!record.saved || is_record_of_kind(record, nodes::kKeyKind)) return;
+  set_label(record.saved->image.attributes.labels, metadata::LabelKind::kXattr, kRecordDigestLabel,
+            digest_of_users_text(record.saved->image));
+}
+
+bool RestoredUsers::is_edited(const RecordPair& record) {
+  if (!record.saved || !record.present) return false;
+  const std::string digest = digest_of_users_text(record.present->image);
+  const auto restored = find_label(record.present->image.attributes.labels,
+                                   metadata::LabelKind::kXattr, kRecordDigestLabel);
+  return restored && restored != digest && digest != digest_of_users_text(record.saved->image);
 }
 
 }  // namespace dogfs::backup

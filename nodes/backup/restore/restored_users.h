@@ -26,6 +26,10 @@ class RestoredUsers {
   bool keeps(const RecordPair& record) const;
   // Whether both sides describe the same user, key, group or policy, not just the same name.
   static bool has_same_subject(const RecordPair& record);
+  // Labels the saved record with a digest of its text, by which is_edited() notices a later edit.
+  static void add_digest(RecordPair& record);
+  // Whether the restore would discard an edit that was made since the last restore.
+  static bool is_edited(const RecordPair& record);
 
   // The saved access keys whose secrets no given root key decrypts, and that the target lacks.
   size_t unreadable_keys() const { return unreadable_keys_.size(); }

@@ -91,11 +91,21 @@ Task<Result<Selection>> select(Repository& repository, std::optional<uint64_t> n
   if (out.newer_incomplete != 0)
     repository.options().notice(
         fmt::format("backup {} is newer, but incomplete", out.newer_incomplete));
+  const auto is_later = [&](const Manifest& other) {
+    return other.is_complete() && covers(other, path) && other.taken > manifest.taken;
+  };
+  if (const auto later = std::ranges::find_if(all.intact, is_later);
+      !number && later != all.intact.end())
+    repository.options().notice(fmt::format(
+        "backup {} has a later date than backup {}, which is used; see: dogfs backup list",
+        later->number, manifest.number));
   CO_TRY(names, saved_names(path));
   CO_TRY_VOID(co_await repository.load_index(Repository::Doomed::kRead));
-  const Error missing{Code::kNotFound,
-                      fmt::format("backup {} has no {:?}; choose another backup with --backup",
-                                  manifest.number, path)};
+  const Error missing{
+      Code::kNotFound,
+      fmt::format("backup {} has no {:?}; choose another backup with --backup. For a deleted "
+                  "object's noncurrent versions, restore its bucket with --into and --versions",
+                  manifest.number, path)};
   for (size_t i = metadata::parse_path(manifest.path)->size(); i < names.size(); ++i) {
     CO_TRY(next, co_await saved_entry(repository, out.way.back(), names[i], missing));
     out.way.push_back(std::move(next));
