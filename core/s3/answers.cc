@@ -48,6 +48,9 @@ Result<ListedPage> read_listing(std::string_view xml) {
   const bool has_token = !text_at(root, "NextContinuationToken").empty();
   if (!root.child("IsTruncated").text().as_bool(has_token)) return page;
   page.next = {{"continuation-token", text_at(root, "NextContinuationToken")}};
+  // A store that knows only the first version of ListObjects continues after a key.
+  if (!has_token && !page.objects.empty())
+    page.next = {{"marker", page.objects.back().key}, {"start-after", page.objects.back().key}};
   if (versions)
     page.next = {{"key-marker", key_at(root, "NextKeyMarker")},
                  {"version-id-marker", text_at(root, "NextVersionIdMarker")}};

@@ -26,7 +26,7 @@ Task<Result<Survey::Health>> Survey::walk_entry(Record record, std::string path,
     const auto number = repository_.index().find(id);
     if (number) needed[*number] = true;
     if (!record.image.is_directory) {
-      if (!number || !readable[*number]) health = Health::kDamaged;
+      if (!number || !readable[*number]) health = Health::kLacksData;
     } else if (!number || !walked_[*number]) {
       CO_TRY(below, co_await walk_records(id, path, observer));
       if (number) walked_[*number] = below == Health::kIntact;
@@ -47,7 +47,7 @@ Task<Result<Survey::Health>> Survey::walk_records(BlobId id, std::string path, O
     if (!is_damage(records.error())) co_return fail(records.error());
     observer.fails(
         records.error().in(fmt::format("backup {}: the listing of {:?}", backup_, path)));
-    co_return Health::kDamaged;
+    co_return Health::kLacksRecords;
   }
   Health health = Health::kIntact;
   for (const Record& record : *records) {

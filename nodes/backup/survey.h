@@ -15,7 +15,8 @@ class Survey {
  public:
   explicit Survey(Repository& repository);
 
-  enum class Health : uint8_t { kIntact, kDamaged };
+  // Without some records of a backup, it is unknown which blobs the backup needs.
+  enum class Health : uint8_t { kIntact, kLacksData, kLacksRecords };
   // The observer gets each entry that cannot be restored. Errors: those of the Store.
   Task<Result<Health>> walk(Manifest manifest, Observer observer);
 

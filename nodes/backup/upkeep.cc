@@ -81,17 +81,6 @@ Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, S
     return verify_pack(repository, *to_read[i], survey, options.observer);
   };
   CO_TRY_VOID(co_await try_each(repository.env(), kPacksVerifiedAtOnce, to_read.size(), read));
-  for (Pack& pack : packs) {
-    // A pack and a manifest that both do not open may be intact under another key.
-    if (pack.first == pack.end && !manifests.damaged.empty()) pack.spared = true;
-    if (pack.missing)
-      report(pack.name, "listed, but missing; if that lasts, delete its name in the store");
-    else if (pack.spared)
-      report(pack.name,
-             "damaged as downloaded, but may be intact in the store, so a repair keeps it");
-    else if (pack.damaged)
-      report(pack.name);
-  }
   out.backups = manifests.intact.size() + manifests.damaged.size();
   for (const Manifest& manifest : manifests.damaged) {
     report(manifest.object);
@@ -101,10 +90,29 @@ Task<Result<void>> verify_store(Repository& repository, VerifyOptions options, S
     CO_TRY(health, co_await survey.walk(manifest, options.observer));
     if (health != Survey::Health::kIntact) out.damaged_backups.push_back(manifest.number);
   }
+  for (Pack& pack : packs) {
+    // Without its table, no blob of the pack was checked. A damaged backup may need those blobs.
+    const bool is_unchecked = pack.damaged && pack.first == pack.end;
+    if (is_unchecked && !out.damaged_backups.empty()) pack.spared = true;
+    if (pack.missing)
+      report(pack.name, "listed, but missing; if that lasts, delete its name in the store");
+    else if (pack.spared)
+      report(pack.name, "damaged as downloaded, but its data may be intact, so a repair keeps it");
+    else if (is_unchecked)
+      repository.options().notice(fmt::format(
+          "no backup needs the damaged object {}; a prune or repair deletes it", pack.name));
+    else if (pack.damaged)
+      report(pack.name);
+  }
   if (children == nullptr) co_return Result<void>();
   CO_TRY_VOID(co_await repository.create());
   sweep.plan(survey.readable);
   co_return co_await sweep.run(*children);
+}
+
+bool keep_rules_cover(const PruneOptions& options, const Manifest& manifest) {
+  return (!options.path || manifest.path == *options.path) &&
+         (!options.series || Series(manifest.cluster, manifest.path) == *options.series);
 }
 
 // Returns the names of manifests, since two backups can have one number. An incomplete backup
@@ -114,11 +122,9 @@ std::set<std::string> expired_backups(const Manifests& manifests, const PruneOpt
   if (options.keep.empty()) return expired;
   std::map<Series, std::vector<const Manifest*>> series;
   for (const Manifest& manifest : manifests.intact) {
-    const Series source(manifest.cluster, manifest.path);
-    if (options.path && manifest.path != *options.path) continue;
-    if (options.series && source != *options.series) continue;
+    if (!keep_rules_cover(options, manifest)) continue;
     if (manifest.is_complete() && manifest.number != options.remove)
-      series[source].push_back(&manifest);
+      series[{manifest.cluster, manifest.path}].push_back(&manifest);
   }
   for (const auto& [source, backups] : series) {
     std::vector<WallTime> taken;
@@ -202,6 +208,28 @@ class Prune {
     co_return Result<void>();
   }
 
+  // Lost data in another series do not stop the prune.
+  Task<Result<void>> keep_blobs_of(Manifest manifest, Survey& survey) {
+    const bool is_covered = keep_rules_cover(options_, manifest);
+    const Observer observer = is_covered ? options_.observer : Observer();
+    CO_TRY(health, co_await survey.walk(manifest, observer));
+    if (health == Survey::Health::kIntact) co_return Result<void>();
+    for (Pack& pack : repository_.index().packs()) pack.spared = pack.spared || pack.damaged;
+    if (is_covered || health == Survey::Health::kLacksRecords)
+      damaged_ = manifest.number;
+    else
+      repository_.options().notice(
+          fmt::format("backup {} of {:?} lacks data; see: dogfs backup verify", manifest.number,
+                      manifest.path));
+    co_return Result<void>();
+  }
+
+  Task<bool> has_empty_catalog() {
+    const auto sealed = co_await repository_.store().get("catalog", {});
+    const auto names = repository_.sealer().open_document("catalog", sealed ? sealed->text() : "");
+    co_return names && names->empty();
+  }
+
   // A pending manifest is deleted after its backup is stored, so pending manifests are read first.
   Task<Result<void>> plan() {
     CO_TRY(pending, co_await repository_.manifests("pending"));
@@ -222,17 +250,19 @@ class Prune {
     for (const Manifest& manifest : stored.intact) {
       if (plan_removal(manifest, expired)) continue;
       ++out_.kept;
-      CO_TRY(health, co_await survey.walk(manifest, options_.observer));
-      if (health != Survey::Health::kIntact) damaged_ = manifest.number;
+      CO_TRY_VOID(co_await keep_blobs_of(manifest, survey));
     }
     // An older backup may be the last that is intact. Damaged backups can be removed one by one.
     if (damaged_ && (!options_.remove || !options_.keep.empty()))
       co_return fail(unreadable(*damaged_));
-    // Packs without any manifest suggest that the store hides its manifests.
-    const bool has_backups = !stored.intact.empty() || !stored.damaged.empty();
-    if (!has_backups && !repository_.index().packs().empty())
-      repository_.options().notice("the store shows no backup, so all its data are kept");
-    sweeps_ = has_backups && !damaged_;
+    // A store that shows no manifest may be hiding them, unless its catalog agrees.
+    const bool knows_backups =
+        !stored.intact.empty() || !stored.damaged.empty() || co_await has_empty_catalog();
+    if (!knows_backups && !repository_.index().packs().empty())
+      repository_.options().notice(
+          "the store shows no backup, so all its data are kept; if it has none, delete packs/ "
+          "there");
+    sweeps_ = knows_backups && !damaged_;
     if (sweeps_) out_.freed_bytes = sweep_.plan(survey.needed);
     co_return Result<void>();
   }

@@ -10,6 +10,7 @@ import os
 import ssl
 import subprocess
 import unittest
+import urllib.parse
 from unittest import mock
 
 from every_kind import mounted, s3
@@ -138,11 +139,12 @@ class Stores(mounted.MachineCase):
 
     def test_a_proxy_may_replace_every_404(self):
         self.store.objects.clear()
-        self.store.intercept = lambda request, handler: (
-            request.startswith("GET") and "?" not in handler.path
-            and request[4:] not in self.store.objects and (404, PAGE))
-        self.back_up()
-        self.assert_intact(1)
+        for page in (404, PAGE), error(403, "AccessDenied"):
+            self.store.intercept = lambda request, handler, page=page: (
+                request.startswith("GET") and "?" not in handler.path
+                and request[4:] not in self.store.objects and page)
+            self.back_up()
+        self.assert_intact(2)
 
     def test_other_objects_and_nested_stores_stay(self):
         foreign = {f"{folder}/photo-{32 * 'a'}" for folder in ("packs", "index", "pending")}
@@ -171,6 +173,41 @@ class Stores(mounted.MachineCase):
         self.assertTrue(self.store.names("reserve/"))
         self.assert_intact(1)
 
+    def test_a_first_backup_that_filled_the_store_is_pruned(self):
+        self.store.objects.clear()
+        for status, words in (500, "no space left on device"), (403, "storage cap exceeded"):
+            self.answer("PUT pending/", error(status, "Other", f"<Message>{words}</Message>"))
+            self.assert_fails(self.attempt(self.top), 6, "it is full")
+        self.dogfs("backup", "prune", self.url)
+        self.assertEqual(self.store.names("packs/"), [])
+
+    def test_a_pack_without_a_table_stays_and_stops_no_other_series(self):
+        data = self.store.objects[self.pack]
+        self.store.objects[self.pack] = data + b"junk"
+        self.assert_fails(self.attempt("verify", "--repair"), 7, "a repair keeps it")
+        self.dogfs("mkdir", self.top + "-other")
+        self.assert_fails(self.attempt(self.top + "-other", "--keep", 1), 0, "lacks data")
+        self.assertIn(self.pack, self.store.objects)
+        self.store.objects[self.pack] = data + bytes(5000)
+        self.assert_fails(self.attempt("verify", "--repair"), 7, "affects 0 of 2")
+        self.assert_intact(2)
+
+    def test_a_store_may_list_without_tokens(self):
+        def list_one_key(_, handler):
+            query = dict(urllib.parse.parse_qsl(handler.path.partition("?")[2]))
+            keys = [key for key in self.store.names("packs/") if key > query.get("marker", "")]
+            return query.get("prefix") == "packs/" and (200, (
+                f"<ListBucketResult><IsTruncated>{len(keys) > 1}</IsTruncated><Contents>"
+                f"<Key>{keys[0]}</Key><Size>{len(self.store.objects[keys[0]])}</Size>"
+                "</Contents></ListBucketResult>").encode())
+
+        self.store.intercept = list_one_key
+        self.dogfs("backup", "verify", self.url)
+
+    def test_slips_in_an_address_are_named(self):
+        self.assert_fails(self.cluster.run("backup", self.top, self.url + "/a\r"), 2, "control")
+        self.assert_fails(self.cluster.run("backup", "list", self.url + "//a"), 3, "empty part")
+
     def test_a_disk_that_is_unmounted_during_a_run_is_no_empty_store(self):
         disk = self.place / "disk"
         self.dogfs("backup", self.top, disk)
@@ -195,8 +232,8 @@ class Stores(mounted.MachineCase):
         self.url = f"http://{signer.host}{bucket}"
         self.assertIn(b"4 objects", self.attempt("undelete", "--dry-run").stdout)
         self.assert_fails(self.attempt("verify"), 3, "undelete")
-        self.dogfs("backup", "undelete", self.url)
         self.back_up()
+        self.assert_fails(self.attempt("undelete"), 0, "backup 1 is now backup 2")
         self.assert_intact(2)
 
     def test_every_request_may_fail_once(self):

@@ -61,8 +61,7 @@ Task<Result<void>> import_s3(Context context, ImportS3Request request) {
   nodes::S3Import work(context.env, context.client, std::move(import));
   auto done = co_await work.run();
   if (!done && !remote.tls_failure().empty())
-    co_return fail(Code::kDenied, "TLS with {} failed: {}; for a private authority, give --ca-file",
-                   request.url, remote.tls_failure());
+    co_return fail(Code::kDenied, "TLS with {} failed: {}", request.url, remote.tls_failure());
   CO_TRY(counts, std::move(done));
   tell(context.output, counts);
   if (counts.failed == 0) co_return Result<void>();

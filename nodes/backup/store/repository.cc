@@ -137,6 +137,9 @@ Task<Result<void>> Repository::create() {
     if (auto opened = co_await open(); !opened && !opened.error().is(Code::kNotFound))
       co_return opened;
   if (!id_.empty()) co_return Result<void>();
+  // With these objects, a prune can undo a first backup that has filled the store.
+  CO_TRY(packs, co_await list("packs"));
+  if (packs.empty() && catalog_.empty() && co_await put_catalog()) co_await adjust_reserve(*this);
   id_ = new_name();
   co_return co_await put(
       "format", Buffer::take(fmt::format("{}{}\nkey {}\nstore {}\n", kFormatWords, kBackupFormat,
@@ -222,9 +225,7 @@ Task<Result<Buffer>> Repository::get_document(StoredObject object) {
 
 Task<Result<void>> Repository::add_cataloged(std::vector<StoredObject>& manifests) {
   const auto names = co_await get_document({kCatalogObject, kUnlistedSize});
-  // Older stores have no catalog, and some access policies turn NoSuchKey into AccessDenied.
-  if (!names && !is_damage(names.error()) && !names.error().is(Code::kDenied))
-    co_return fail(names.error());
+  if (!names && !is_damage(names.error())) co_return fail(names.error());
   // Mutant M6704: a prune trusts a listing that omits a backup.
   for (Decoder in(names ? names->text() : ""); in.ok() && !in.at_end() && !MUTANT("M6704");)
     if (const std::string_view name = in.text(); is_own_object(name))
@@ -335,10 +336,17 @@ Task<Result<void>> Repository::load_table(size_t number) {
   if (end ? !has_table(end->text()) : is_damage(end.error()))
     end = co_await get_checked({pack.name, pack.bytes}, has_table);
   if (!end && !is_damage(end.error())) co_return fail(end.error());
-  pack.damaged = !table;
+  const bool is_damaged = !table;
+  if (!table && end) {
+    // A copy may have padded the pack with zeros. The table's size ends with up to three zeros.
+    const size_t used = end->text().find_last_not_of('\0') + 1;
+    for (size_t zeros = 0; zeros < 4 && !table; ++zeros)
+      has_table(end->text().substr(0, used + zeros));
+  }
   pack.missing = !end;
   pack.spared = !table && lacks_cache_;  // the missing cache may have the table
   if (table) index_.add_table(number, table->text());
+  pack.damaged = pack.damaged || is_damaged;
   co_return Result<void>();
 }
 

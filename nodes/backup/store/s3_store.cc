@@ -139,7 +139,12 @@ Task<Result<nodes::S3Answer>> S3Store::get_answer(std::string name, ObjectRange 
   if (range.length > 0)
     call.request.headers.add(
         "range", fmt::format("bytes={}-{}", range.offset, range.offset + range.length - 1));
-  co_return co_await client_.ask(std::move(call));
+  auto answer = co_await client_.ask(std::move(call));
+  if (answer || !answer.error().is(Code::kDenied)) co_return answer;
+  // Some access policies turn NoSuchKey into AccessDenied.
+  if (const auto size = co_await listed_size(name); size && !*size)
+    answer.error().code = Code::kNotFound;
+  co_return answer;
 }
 
 Task<Result<bool>> S3Store::has_other_checksum(std::string name, Buffer bytes) {

@@ -31,6 +31,13 @@ std::string error_field_of(const S3Answer& answer, const char* name) {
   return answer.body.size() > kErrorBytesMax ? "" : s3::read_error_field(answer.body, name);
 }
 
+// MinIO and Backblaze report a full store under a general code.
+bool reports_full_store(const S3Answer& answer) {
+  const std::string words = http::lower_case(error_field_of(answer, "Message"));
+  return words.contains("no space left on device") || words.contains("disk quota exceeded") ||
+         words.contains("storage cap exceeded");
+}
+
 Duration pause_after_failure(const S3Failure& failure, uint32_t attempts, Random& random) {
   const Backoff pauses =
       failure.retry == S3Retry::kThrottled ? Backoff(500ms, 30s) : Backoff(100ms, 6s);
@@ -185,7 +192,8 @@ Task<Result<S3Answer>> BucketClient::send_with_corrections(S3Request request) {
     auto changed = follow_location(route, request, answer);
     if (code == "RequestTimeTooSkewed" || code == "RequestExpired")
       changed = adopt_time(route, answer);
-    else if (is_expired_key_error(code) || code == "InvalidAccessKeyId")
+    else if (is_expired_key_error(code) || code == "InvalidAccessKeyId" ||
+             code.starts_with("InvalidToken"))
       changed = co_await reload_key(route);
     else if (changed && !*changed)
       changed = follow_region(route, answer);
@@ -200,8 +208,7 @@ S3Failure BucketClient::connection_failure(const Error& error) const {
                     error.is(Code::kUnknown) ? S3Retry::kTransient : S3Retry::kOutage};
   if (!has_answered_) failure.retry = S3Retry::kFirstContact;
   if (const std::string tls = options_.tls_failure ? options_.tls_failure() : ""; !tls.empty())
-    failure.error.message +=
-        fmt::format(" (TLS: {}; for a private certificate authority, give --ca-file)", tls);
+    failure.error.message += fmt::format(" (TLS: {})", tls);
   return failure;
 }
 
@@ -212,7 +219,8 @@ Task<std::optional<S3Failure>> BucketClient::failure_in(const BucketCall* call,
       answer->status == 206 ||
       (answer->good() && !call->etag.empty() && answer->headers.get("etag").contains(call->etag));
   const std::string code = is_object ? "" : error_field_of(*answer, "Code");
-  S3Failure failure = classify_s3_error(answer->status, code);
+  const bool is_full = call->request.method == "PUT" && reports_full_store(*answer);
+  S3Failure failure = classify_s3_error(is_full ? 507 : answer->status, code);
   const bool is_404_page = answer->status == 404 && failure.retry == S3Retry::kTransient;
   if ((answer->good() && code.empty()) || (is_404_page && call->checks_404_pages)) {
     const auto checked = co_await call->check(*answer);

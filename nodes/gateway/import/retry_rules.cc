@@ -18,7 +18,7 @@ constexpr auto kThrottlingWords = std::to_array<std::string_view>(
 constexpr auto kWrongRequestCodes = std::to_array<std::string_view>(
     {"AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidArgument",
      "InvalidBucketName", "InvalidRequest", "InvalidURI", "KeyTooLongError", "MethodNotAllowed",
-     "PermanentRedirect"});
+     "PermanentRedirect", "XMinioInvalidObjectName", "XMinioInvalidResourceName"});
 
 S3Failure advised(Code code, std::string_view advice, S3Retry retry = S3Retry::kFinal) {
   return {{code, std::string(advice)}, retry};
@@ -46,12 +46,15 @@ S3Failure classify_s3_error(int status, std::string_view code) {
     return advised(Code::kDenied, "the object is archived: restore it in the store first");
   if (is_expired_key_error(code))
     return advised(Code::kDenied, "the temporary key has expired: renew it and repeat the command");
+  if (code.starts_with("InvalidToken"))
+    return advised(Code::kDenied, "renew or remove AWS_SESSION_TOKEN, or the profile's token");
   if (status == 407) return advised(Code::kDenied, kProxyLoginAdvice);
-  if (status == 401 || status == 403 || code == "InvalidToken" || code == "AccessDenied")
-    return code.empty() ? advised(Code::kDenied, "check the access key, and the rules of any proxy",
-                                  S3Retry::kTransient)
-                        : advised(Code::kDenied,
-                                  "check AWS_ACCESS_KEY_ID or the profile, its secret and rights");
+  if (status == 401 || status == 403 || code == "AccessDenied")
+    return code.empty()
+               ? advised(Code::kDenied, "check the access key, and any proxy's login and rules",
+                         S3Retry::kTransient)
+               : advised(Code::kDenied,
+                         "check AWS_ACCESS_KEY_ID or the profile, its secret and rights");
   if (status == 412) return advised(Code::kUnavailable, "the object has changed meanwhile");
   if (status == 413 || code == "EntityTooLarge")
     return advised(Code::kIo, "raise the limit on request bodies in the store or its proxy");

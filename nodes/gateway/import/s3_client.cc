@@ -94,10 +94,11 @@ Task<Result<void>> open_tunnel(Env& env, Stream& to_proxy, S3Endpoint endpoint, 
     co_return fail(Code::kUnavailable, "{} did not answer CONNECT", peer_name_of(endpoint));
   const unsigned status = parser->get().result_int();
   if (status < 300) co_return Result<void>();
+  const bool wants_login = status == 401 || status == 407;
   co_return fail(
-      status == 403 || status == 407 ? Code::kDenied : Code::kUnavailable,
+      status == 403 || wants_login ? Code::kDenied : Code::kUnavailable,
       "{} answered CONNECT with {}; {}", peer_name_of(endpoint), status,
-      status == 407 ? kProxyLoginAdvice : "check the proxy, or list the store in no_proxy");
+      wants_login ? kProxyLoginAdvice : "check the proxy, or list the store in no_proxy");
 }
 
 }  // namespace

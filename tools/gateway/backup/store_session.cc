@@ -63,6 +63,12 @@ StoreSession::~StoreSession() = default;
 Result<void> StoreSession::open_bucket(const StoreRequest& request) {
   TRY(options, remote_.options_for(request.address, request.remote));
   if (!options.prefix.empty() && !options.prefix.ends_with('/')) options.prefix += '/';
+  if (const std::string path = '/' + options.prefix;
+      path.contains("//") || path.contains("/./") || path.contains("/../"))
+    note(
+        fmt::format("the prefix {:?} has an empty part, \".\" or \"..\", which many stores do not "
+                    "list; if the command fails, remove that part",
+                    options.prefix));
   options.notice = [this](const std::string& text) { note(text); };
   address_ =
       fmt::format("{}/{}/{}", options.endpoint.address.to_string(), options.bucket, options.prefix);
@@ -92,7 +98,8 @@ Result<std::unique_ptr<StoreSession>> StoreSession::open(Env& env, Output& outpu
       address.starts_with("s3://"))
     TRY_VOID(session->open_bucket(request));
   else if (address.empty() || address.find(':') < address.find('/'))
-    return fail(Code::kInvalid, "{:?} is no store; write {}", address, kStoreHelp);
+    return fail(Code::kInvalid, "{:?} is no store; write {}",
+                address.substr(address.rfind('@') + 1), kStoreHelp);
   else
     session->open_directory(address);
   TRY(key, read_backup_key(request));
@@ -121,6 +128,11 @@ backup::Observer StoreSession::observer() {
 
 Task<Result<void>> with_store(Env& env, Output& output, StoreRequest request, StoreWork work) {
   CO_TRY(session, StoreSession::open(env, output, request));
+  // A script with CRLF line ends must not begin a store that nobody will find.
+  if (std::ranges::any_of(request.address, [](unsigned char c) { return c < ' '; }) &&
+      !co_await session->repository().open())
+    co_return fail(Code::kInvalid, "the address {:?} has a control character; remove it",
+                   request.address);
   co_return co_await work(*session);
 }
 

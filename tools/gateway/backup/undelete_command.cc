@@ -1,6 +1,9 @@
 #include "tools/gateway/backup/undelete_command.h"
 
+#include <algorithm>
+#include <map>
 #include <memory>
+#include <set>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -21,6 +24,33 @@ struct UndeleteRequest {
   bool dry_run = false;
 };
 
+// A backup that ran while others were hidden has a number that is too low, so restores and prunes
+// would take it for old. That backup and all later backups get new numbers.
+Task<Result<void>> renumber_later_backups(backup::Repository& repository) {
+  CO_TRY(all, co_await repository.manifests());
+  std::erase_if(all.intact,
+                [&](const auto& one) { return one.taken > repository.env().wall_now(); });
+  std::ranges::sort(all.intact, {},
+                    [](const auto& one) { return std::pair(one.taken, one.number); });
+  std::map<ClusterId, uint64_t> highest;
+  std::set<uint64_t> used;
+  for (backup::Manifest& manifest : all.intact) {
+    if (!used.insert(manifest.number).second || manifest.number < highest[manifest.cluster]) {
+      const uint64_t before = std::exchange(manifest.number, ++all.last_number);
+      const std::string name =
+          fmt::format("backups/{:010}-{}", manifest.number, repository.new_name());
+      CO_TRY_VOID(co_await repository.put_document(name, backup::encode_manifest(manifest)));
+      CO_TRY_VOID(co_await repository.store().remove(manifest.object));
+      repository.options().notice(
+          fmt::format("the later backup {} is now backup {}", before, manifest.number));
+    }
+    highest[manifest.cluster] = manifest.number;
+  }
+  CO_TRY_VOID(co_await repository.manifests());
+  if (!all.intact.empty()) CO_TRY_VOID(co_await repository.put_catalog());
+  co_return Result<void>();
+}
+
 // Manifests come back before their packs. So a prune after an interruption finds damaged backups
 // and stops, instead of finding unused packs.
 Task<Result<void>> remove_delete_markers(StoreSession& session, bool dry_run, uint64_t& objects) {
@@ -36,6 +66,7 @@ Task<Result<void>> remove_delete_markers(StoreSession& session, bool dry_run, ui
     CO_TRY_VOID(co_await backup::try_each(session.repository().env(), kUndeletionsAtOnce,
                                           hidden.size(), reveal));
   }
+  if (!dry_run) CO_TRY_VOID(co_await renumber_later_backups(session.repository()));
   co_return Result<void>();
 }
 

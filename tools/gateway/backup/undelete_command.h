@@ -1,6 +1,6 @@
 #pragma once
 // `dogfs backup undelete`: brings back the objects of a store that delete markers hide, in a bucket
-// with versions. It deletes only delete markers, and is safe to interrupt and repeat.
+// with versions. It deletes no version of an object, and is safe to interrupt and repeat.
 
 #include "tools/dogfs/cli/command.h"
 

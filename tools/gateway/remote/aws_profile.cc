@@ -150,7 +150,8 @@ const char* AwsProfile::operator[](const std::string& key) const {
 }
 
 Result<AwsProfile> load_aws_profile(const std::string& chosen) {
-  const std::string name = first_setting({chosen.c_str(), std::getenv("AWS_PROFILE"), "default"});
+  const std::string name = first_setting(
+      {chosen.c_str(), std::getenv("AWS_PROFILE"), std::getenv("AWS_DEFAULT_PROFILE"), "default"});
   return read_aws_profile(name);
 }
 

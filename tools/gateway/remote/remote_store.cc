@@ -11,6 +11,10 @@
 namespace dogfs::tool {
 namespace {
 
+std::string endpoint_variable() {
+  return first_setting({std::getenv("AWS_ENDPOINT_URL_S3"), std::getenv("AWS_ENDPOINT_URL")});
+}
+
 // `path` is "BUCKET[/PREFIX]".
 void split_bucket_and_prefix(std::string_view path, nodes::RemoteOptions& options) {
   options.bucket = path.substr(0, path.find('/'));
@@ -35,9 +39,8 @@ Result<nodes::StoreUrl> locate_s3_url(std::string_view text, const AwsProfile& p
   if (options.bucket.find_first_of(":@ \r\n") != std::string::npos)
     return fail(Code::kInvalid,
                 "s3:// takes no host and no key; write s3://BUCKET or https://HOST/BUCKET");
-  std::string server =
-      first_setting({std::getenv("AWS_ENDPOINT_URL_S3"), std::getenv("AWS_ENDPOINT_URL"),
-                     profile["s3.endpoint_url"], profile["endpoint_url"]});
+  std::string server = first_setting(
+      {endpoint_variable().c_str(), profile["s3.endpoint_url"], profile["endpoint_url"]});
   const std::string_view style = profile["s3.addressing_style"];
   // Amazon's certificates do not cover a bucket name with dots.
   const bool fits_host = options.bucket.find_first_not_of(
@@ -84,7 +87,10 @@ Result<void> RemoteStore::point_at(nodes::S3Endpoint& endpoint, const nodes::Sto
 
 std::string RemoteStore::tls_failure() const {
   for (const auto& [host, tls] : tls_)
-    if (!tls.failure().empty()) return tls.failure();
+    if (!tls.failure().empty())
+      return tls.failure() + (tls.failure().contains("certificate")
+                                  ? "; for a private certificate authority, give --ca-file"
+                                  : "; if the port serves plain HTTP, write http://");
   return {};
 }
 
@@ -92,8 +98,8 @@ Result<nodes::RemoteOptions> RemoteStore::options_for(const std::string& url,
                                                       const RemoteFlags& flags) {
   // With a host in the URL and a key in the variables, a command needs no profile.
   const auto loaded = load_aws_profile(flags.profile);
-  if (!loaded && url.starts_with("s3://") && !loaded.error().is(Code::kDenied))
-    return fail(loaded.error());
+  if (!loaded && url.starts_with("s3://") && endpoint_variable().empty())
+    return fail(loaded.error().in("s3:// needs AWS_ENDPOINT_URL or a readable profile"));
   const AwsProfile profile = loaded.value_or(AwsProfile());
   TRY(attempts, configured_attempts());
   nodes::RemoteOptions options;

@@ -81,6 +81,7 @@ VARIABLES = {
     "AWS_DEFAULT_REGION": "The region of an S3 store, if `AWS_REGION` is not set",
     "AWS_REGION": "The region of the [S3 store](data/stores.md) of a backup or an import",
     "AWS_PROFILE": "The profile for that store",
+    "AWS_DEFAULT_PROFILE": "That profile, if `AWS_PROFILE` is not set",
     "AWS_CONFIG_FILE": "The file with profiles. Default: `~/.aws/config`",
     "AWS_SHARED_CREDENTIALS_FILE": "The file with their keys. Default: `~/.aws/credentials`",
     "AWS_ENDPOINT_URL_S3": "The server of a store that is written as `s3://BUCKET`",
