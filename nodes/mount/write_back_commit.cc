@@ -2,6 +2,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/api/path.h"
+#include "core/rpc/client.h"
 #include "nodes/mount/errors.h"
 #include "nodes/mount/write_back.h"
 #include "nodes/transport/session.h"
@@ -13,6 +14,8 @@ using metadata::Obstacle;
 
 // Each further attempt stores the bytes in a later way, or with a key.
 constexpr int kPayloadAttemptsMax = 6;
+// A smaller batch fills about as quickly as its upload starts.
+constexpr size_t kReserveBatchBytesMin = 16 * limits::kMiB;
 
 Way way_after(Way way) { return way == Way::kInline ? Way::kPack : Way::kUpload; }
 
@@ -109,6 +112,14 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
   if (batch->bytes.empty()) {
     if (before) co_await before->done.wait();
     co_return co_await send(inode, batch, std::move(operation));
+  }
+  // Batches that share a link end together, and the link would idle until the next batch is full.
+  // So a full batch stays in reserve, unless a long link needs all batches in flight.
+  if (const auto& batches = inode->open->batches;
+      batch->memory_bytes >= kReserveBatchBytesMin && batches.size() > 2 && batches[2] == batch &&
+      parts_.puts.rpc.own_link().round_trip < rpc::kWideAreaRoundTrip) {
+    const BatchPointer oldest = batches.front();
+    co_await oldest->settled.wait();
   }
   CO_TRY(way, co_await first_way(inode, batch));
   // Mutant M503: the length of a file grows before its bytes are there.
