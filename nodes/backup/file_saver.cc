@@ -139,6 +139,10 @@ Task<Result<void>> FileSaver::save(metadata::ImageFound file, Record& record) co
 Task<Result<void>> check_saved_bytes(Repository& repository, nodes::Client& client,
                                      metadata::ImageFound file, Record record) {
   if (record.image.type != metadata::FileType::kRegular) co_return Result<void>();
+  // The length in an image does not count the records of an open append block.
+  CO_TRY(end, co_await client.locate(file.file, std::max<uint64_t>(record.image.length, 1) - 1));
+  if (std::ranges::any_of(end.blocks, &metadata::LocatedBlock::open_end))
+    co_return fail(Code::kPrecondition, "the file is being appended to");
   CO_TRY(holes, co_await holes_of(client, file));
   if (holes != record.image.holes)
     co_return fail(Code::kPrecondition, "the file has other holes than the backup");

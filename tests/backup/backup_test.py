@@ -289,6 +289,12 @@ class Backups(mounted.MachineCase):
         self.dogfs(*self.mirror, "--force")
         self.assert_standby_has("folder/dog", self.data)
 
+    def test_a_restore_undoes_an_append(self):
+        self.dogfs(*self.backup)
+        self.dogfs("append", "-", self.top + "/folder/dog", given=b"a mistake")
+        self.dogfs(*self.restore)
+        self.assertEqual(self.dogfs("cat", self.top + "/folder/dog"), self.data)
+
     def test_a_renamed_directory_moves_no_bytes(self):
         """ceph 70757"""
         self.follow()
