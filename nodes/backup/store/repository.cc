@@ -28,6 +28,7 @@ constexpr size_t kIndexObjectBytes = 4 * limits::kMiB;
 // A download can be bad while the object is intact.
 constexpr int kReadsBeforeDamage = 3;
 constexpr int kDownloadsMax = 8;
+constexpr uint64_t kPausesForSpaceMax = 5;
 constexpr uint64_t kUnlistedSize = UINT64_MAX;
 constexpr const char* kCatalogObject = "catalog";
 constexpr auto kObjectStems =
@@ -166,7 +167,12 @@ Task<Result<void>> Repository::put(std::string name, Buffer bytes) {
   // Later, the folder may hold uploads of this run.
   if (is_first) CO_TRY_VOID(co_await remove_partial_objects(*this));
   CO_TRY_VOID(co_await release_reserve(*this));
-  co_return co_await store_.put(name, bytes);
+  // Some stores free the space of deleted objects only after a moment.
+  for (Backoff pauses(250ms, 2s);; co_await env_.sleep(pauses.next())) {
+    stored = co_await store_.put(name, bytes);
+    if (stored || !stored.error().is(Code::kNoSpace) || pauses.pauses() == kPausesForSpaceMax)
+      co_return stored;
+  }
 }
 
 Task<Result<void>> Repository::put_document(std::string name, std::string plain) {
