@@ -69,7 +69,7 @@ if(NOT DOGFS_PROGRAMS)
 endif()
 
 # Procedures of many client calls, which the interfaces and the simulator share.
-dogfs_library(procedures          nodes/client/procedures          LINK node_client)
+dogfs_library(procedures          nodes/client/procedures          LINK node_client access)
 dogfs_library(recovery_procedures nodes/client/procedures/recovery LINK node_client namespace nlohmann_json::nlohmann_json)
 
 # What is wrong with a cluster, for its command line and its console.

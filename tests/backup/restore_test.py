@@ -112,6 +112,34 @@ class Restores(mounted.MachineCase):
             self.dogfs("backup", "restore", self.store, "--into", into)
             self.assertEqual((local / closed).stat().st_mode & 0o7077, 0)
 
+    def test_private_files_enter_a_public_bucket_only_on_request(self):
+        signer, diary = self.cluster.s3(), self.top + "/home/notes/diary"
+        policy = json.dumps({"Statement": [{
+            "Effect": "Allow", "Principal": "*", "Action": "s3:GetObject",
+            "Resource": f"arn:aws:s3:::{self.store}/*"}]}).encode()
+        block = (b"<PublicAccessBlockConfiguration><RestrictPublicBuckets>true"
+                 b"</RestrictPublicBuckets></PublicAccessBlockConfiguration>")
+        self.dogfs("backup", "/", self.store)
+        self.dogfs("snapshot", "create", "/", self.store)
+        self.addCleanup(self.dogfs, "snapshot", "delete", "/", self.store)
+        for restore in (lambda path: ("backup", "restore", self.store, path),
+                        lambda path: ("snapshot", "restore", path, self.store)):
+            s3(signer, "PUT", self.top + "?policy", policy)
+            self.dogfs("rm", diary)
+            for path, *to in ["/"], [self.top], [diary], [diary, "--to", diary + "2"]:
+                for option in "--dry-run", "--no-snapshot":
+                    self.assert_fails(self.cluster.run(*restore(path), *to, option), 4,
+                                      self.top, "public by its policy", "--allow-public")
+            self.assertNotIn(b"diary", self.dogfs("ls", os.path.dirname(diary)))
+            printed = self.dogfs(*restore(self.top), "--allow-public")
+            self.assertEqual(self.dogfs("cat", diary), b"old")
+            self.undo(printed)
+            self.undo(self.dogfs(*restore(self.top), "--settings"))
+            s3(signer, "PUT", self.top + "?publicAccessBlock", block)
+            self.dogfs(*restore(diary))
+            self.assertEqual(self.dogfs("cat", diary), b"old")
+            s3(signer, "DELETE", self.top + "?publicAccessBlock")
+
     def test_a_removed_user_returns_only_on_request_and_is_undone(self):
         key = self.cluster.add_user("leaver", "readonly")
         self.dogfs("backup", "/", self.store)

@@ -19,6 +19,7 @@
 #include "nodes/backup/restore/restored_users.h"
 #include "nodes/backup/restore/wanted_images.h"
 #include "nodes/client/procedures/paths.h"
+#include "nodes/client/procedures/restoring/public_buckets.h"
 #include "nodes/client/procedures/restoring/restore_target.h"
 
 namespace dogfs::backup {
@@ -135,6 +136,7 @@ class ClusterRestore {
       const std::string parent = procedures::parent_path(selection_.manifest.path);
       CO_TRY(found, co_await procedures::live_entry_if_any(client_, parent));
       is_private = !found;
+      wanted_.rules.allow_public = true;  // the saved bucket is unknown
     }
     if (is_private) note_once(std::string(kUnknownParentsNote));
     CO_TRY(parents, co_await procedures::plan_parents(client_, wanted_.rules, options_.report,
@@ -454,6 +456,9 @@ class ClusterRestore {
 
   Task<Result<void>> open(EnclosingDirectory within, RecordPair& directory,
                           metadata::EntryImage image) {
+    if (to_ == "/" && !within.is_leaving)
+      CO_TRY_VOID(procedures::check_stays_private(wanted_.rules, within.path, image,
+                                                  directory.saved->image));
     report(directory, within.is_leaving ? nullptr : &image);
     if (pass_ == RestorePass::kWrite) image = wanted_.unfinished_directory(directory, needs_space_);
     const metadata::EntryImage* present = directory.present_image();
@@ -543,7 +548,8 @@ class ClusterRestore {
                                  .to = to_,
                                  .removes = options_.mirror,
                                  .settings = options_.mirror || options_.settings,
-                                 .versions = true},
+                                 .versions = true,
+                                 .allow_public = options_.mirror || options_.allow_public},
                        .now = repository_.env().wall_now(),
                        .note = [this](const std::string& text) { note_once(text); }};
   Crew crew_{repository_.env(), options_.observer};

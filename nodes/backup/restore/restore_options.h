@@ -21,6 +21,7 @@ struct RestoreOptions {
   bool dry_run = false;
   bool users = true;                   // false: users, access keys and policies are left alone
   bool settings = false;               // existing directories get their saved settings
+  bool allow_public = false;           // private files may go into a public bucket
   bool saves_target = true;            // takes a snapshot before it changes an existing target
   nodes::AccessKey root_key = {};      // of the target cluster; it encrypts users' secrets
   nodes::AccessKey old_root_key = {};  // of the saved cluster

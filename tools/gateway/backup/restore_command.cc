@@ -33,6 +33,7 @@ struct BackupRestoreRequest {
   std::string old_root_key;
   std::string every;
   bool settings = false;
+  bool allow_public = false;
   bool no_snapshot = false;
   bool mirror = false;
   bool force = false;
@@ -144,6 +145,7 @@ Task<Result<void>> restore_into_cluster(StoreSession& session, Context context,
                                        .dry_run = request.dry_run,
                                        .users = !request.without_users,
                                        .settings = request.settings,
+                                       .allow_public = request.allow_public,
                                        .saves_target = !request.no_snapshot,
                                        .root_key = root,
                                        .old_root_key = old_root,
@@ -222,6 +224,8 @@ void add_backup_restore_command(CLI::App& backup, Output& output) {
               "With --mirror: interval of the backups, such as 1d; warn when the standby is behind")
       .flag("--settings", request->settings,
             "Also restore users, and the settings of existing directories")
+      .flag("--allow-public", request->allow_public,
+            "Restore private files even into a public bucket")
       .flag("--no-snapshot", request->no_snapshot, "Take no snapshot of the target first")
       .flag("--dry-run", request->dry_run, "Only count the files, and list the other changes")
       .flag("--without-users", request->without_users,

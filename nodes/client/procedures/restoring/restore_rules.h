@@ -14,9 +14,10 @@ namespace dogfs::procedures {
 struct RestoreRules {
   std::string from;  // the saved path of the restored file or tree
   std::string to;
-  bool removes = false;   // names that were not saved are removed
-  bool settings = false;  // existing and renamed directories get their saved settings
-  bool versions = false;  // noncurrent versions are restored
+  bool removes = false;       // names that were not saved are removed
+  bool settings = false;      // existing and renamed directories get their saved settings
+  bool versions = false;      // noncurrent versions are restored
+  bool allow_public = false;  // private files may go into a public bucket
 
   bool in_place() const { return from == to; }
   // In all three, `path` is at or below `to`, or is a parent of a restore in place.

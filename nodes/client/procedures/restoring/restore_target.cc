@@ -10,6 +10,7 @@
 #include "core/namespace/api/schedules/dated_name.h"
 #include "nodes/client/procedures/paths.h"
 #include "nodes/client/procedures/restoring/live_entries.h"
+#include "nodes/client/procedures/restoring/public_buckets.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 
@@ -39,8 +40,15 @@ Task<Result<std::vector<TargetParent>>> plan_parents(nodes::Client& client, Rest
     // Mutant M6711: a missing parent returns without its mode.
     parents.push_back({path, !found && MUTANT("M6711") ? plain : images.back(), !found});
   }
-  if (parents.size() > 1)
-    report.compare_bucket_access(parents[1].path, images[1], saved.size() > 1 ? saved[1] : top);
+  const metadata::EntryImage& saved_bucket = saved.size() > 1 ? saved[1] : top;
+  if (parents.size() > 1) {
+    CO_TRY_VOID(check_stays_private(rules, parents[1].path, images[1], saved_bucket));
+    report.compare_bucket_access(parents[1].path, images[1], saved_bucket);
+  } else if (parents.size() == 1 && top.is_directory) {
+    CO_TRY(bucket, co_await live_entry_if_any(client, rules.to));
+    const auto wanted = rules.directory(rules.to, top, bucket ? &bucket->image : nullptr);
+    CO_TRY_VOID(check_stays_private(rules, rules.to, wanted, saved_bucket));
+  }
   if (keep_private(top, saved, images))
     report.note(fmt::format(
         "{} gets the mode {:03o}, because the directories above it let in more users than before",

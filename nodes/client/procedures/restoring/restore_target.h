@@ -19,7 +19,8 @@ struct TargetParent {
 
 // The directories above `rules.to`, from "/" down. `saved` has those above `rules.from`; a restore
 // in place gives their images to missing parents. Narrows the mode of `top`, the restored entry, if
-// the parents would protect it less than before. kPrecondition: a parent is a file.
+// the parents would protect it less than before. kPrecondition: a parent is a file, or the
+// target's bucket fails check_stays_private(). A restore to "/" must check each bucket itself.
 Task<Result<std::vector<TargetParent>>> plan_parents(nodes::Client& client, RestoreRules rules,
                                                      RestoreReport report,
                                                      std::vector<metadata::EntryImage> saved,

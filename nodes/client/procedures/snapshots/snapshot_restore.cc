@@ -19,6 +19,7 @@
 #include "nodes/client/procedures/paths.h"
 #include "nodes/client/procedures/restoring/deep_paths.h"
 #include "nodes/client/procedures/restoring/name_pairs.h"
+#include "nodes/client/procedures/restoring/public_buckets.h"
 #include "nodes/client/procedures/restoring/restore_target.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
@@ -215,6 +216,8 @@ class SnapshotRestorer {
   // The rights come before the files, and the times after them.
   Task<Result<void>> restore_directory(Pair& pair) {
     const auto wanted = rules_.directory(pair.path, pair.saved->image, pair.present_image());
+    if (rules_.to == "/")
+      CO_TRY_VOID(check_stays_private(rules_, pair.path, wanted, pair.saved->image));
     if (!wanted.attributes.protection.default_acl.empty()) may_inherit_acls_ = true;
     if (!has_settings(pair.present_image(), wanted)) {
       CO_TRY_VOID(co_await apply(&SnapshotRestorer::write_directory, pair));
@@ -358,7 +361,11 @@ class SnapshotRestorer {
   nodes::Client& now_;
   const std::unique_ptr<nodes::Client> then_;
   const SnapshotRestore request_;
-  const RestoreRules rules_{request_.path, request_.to, request_.removes, request_.settings};
+  const RestoreRules rules_{.from = request_.path,
+                            .to = request_.to,
+                            .removes = request_.removes,
+                            .settings = request_.settings,
+                            .allow_public = request_.allow_public};
   DeepPaths deep_{env_, now_, request_.to, request_.dry_run};
   Budget memory_{env_, kSnapshotCopyMemory};
   std::map<metadata::FileHandle, FirstName> first_names_;  // by the files of the snapshot

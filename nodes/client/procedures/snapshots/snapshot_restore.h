@@ -24,8 +24,9 @@ struct SnapshotRestore {
   bool dry_run = false;
   std::function<void(Step, const std::string& path)> on_step = [](Step, const std::string&) {};
   std::function<void(const Error&)> on_failure = [](const Error&) {};
-  bool settings = false;  // existing directories also get their old settings
-  bool users = false;     // also users, access keys and policies; only to undo a restore
+  bool settings = false;      // existing directories also get their old settings
+  bool users = false;         // also users, access keys and policies; only to undo a restore
+  bool allow_public = false;  // private files may go into a public bucket
   RestoreReport report = {};
 };
 
@@ -41,7 +42,8 @@ struct SnapshotRestored {
   std::optional<metadata::TreeSnapshot> saved;  // has the number, the name and the path
 };
 
-// An error means that no file was changed: kNotFound, kInvalid, or the target could not be saved.
+// An error means that no file was changed: kNotFound, kInvalid, kPrecondition, or the target could
+// not be saved.
 // Later failures are in the result. The restore goes on after them, unless the cluster is down.
 Task<Result<SnapshotRestored>> restore_tree_snapshot(Env& env, nodes::Client& client,
                                                      SnapshotRestore request);

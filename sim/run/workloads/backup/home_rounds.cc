@@ -173,6 +173,7 @@ class HomeRounds final : public BackupRounds {
         .path = site_.acknowledged().at(number), .mirror = random_.chance(1, 3), .before = before};
     metadata::SnapshotNumber undo = 0;
     backup::RestoreOptions options{.mirror = run.mirror, .force = run.mirror, .dry_run = true};
+    options.allow_public = true;  // the tree's policy may have become public since the backup
     options.report.saved = [&](const metadata::TreeSnapshot& snapshot) { undo = snapshot.number; };
     options.report.change = [&](const procedures::SettingChange& change) {
       if (!change.kept) run.reported.insert(fmt::format("{} {}", change.path, change.setting));

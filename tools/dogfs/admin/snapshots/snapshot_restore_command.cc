@@ -23,6 +23,7 @@ struct SnapshotRestoreRequest {
   bool remove = false;
   bool no_snapshot = false;
   bool settings = false;
+  bool allow_public = false;
   bool users = false;
   bool dry_run = false;
   bool verbose = false;
@@ -77,6 +78,7 @@ Task<Result<void>> restore_snapshot_as_asked(Context context, SnapshotRestoreReq
       .on_failure = [&](const Error& error) { output.error(error); },
       .settings = request.settings,
       .users = request.users,
+      .allow_public = request.allow_public,
       .report = printer.report()};
   CO_TRY(done, co_await procedures::restore_tree_snapshot(context.env, context.client, asked));
   printer.saved = done.saved;
@@ -102,6 +104,8 @@ void add_snapshot_restore_command(CLI::App& snapshot, Output& output) {
             "Remove files that the snapshot lacks [default without --to]")
       .flag("--settings", request->settings, "Also give existing directories their old settings")
       .flag("--users", request->users, "Also restore users and keys, to undo a backup's restore")
+      .flag("--allow-public", request->allow_public,
+            "Restore private files even into a public bucket")
       .flag("--no-snapshot", request->no_snapshot, "Take no snapshot of the target first")
       .flag("-n,--dry-run", request->dry_run, "Only list the changes")
       .flag("-v,--verbose", request->verbose, "Name each change");
