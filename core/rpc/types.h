@@ -65,7 +65,7 @@ struct Call {
   std::vector<uint32_t> bulk_pieces = {};
   Instant deadline = kNever;  // by this node's clock; the caller has given up then
   std::shared_ptr<const Voucher> voucher = {};  // of Method::kRelay: for the caller (relay.h)
-  std::shared_ptr<const Inflow> inflow = {};    // of the connection, for Method::kShardBegin
+  std::shared_ptr<const Inflow> inflow = {};    // of the connection, for the calls of an upload
 };
 
 struct Options {

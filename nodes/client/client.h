@@ -73,6 +73,7 @@ struct ClusterStatus {
   // Only from procedures::status_with_schedules().
   std::vector<metadata::Schedule> schedules = {};
   WallTime schedules_at = {};
+  uint64_t tree_snapshots = 0;  // counted only in a cluster that has schedules
 };
 
 // A disk of a chunk server that is not used any more.

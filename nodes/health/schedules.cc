@@ -8,6 +8,7 @@
 
 #include "core/base/words.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/api/snapshots/snapshot_limits.h"
 #include "nodes/client/client.h"
 #include "nodes/client/procedures/snapshots/schedules.h"
 
@@ -40,6 +41,9 @@ bool is_overdue(const metadata::Schedule& schedule, WallTime now) {
 
 std::vector<Finding> schedule_findings(const ClusterStatus& status) {
   std::vector<Finding> out;
+  if (status.tree_snapshots >= metadata::kManySnapshots)
+    out.push_back({"MANY_SNAPSHOTS", false, metadata::many_snapshots_warning(status.tree_snapshots),
+                   std::string(metadata::kFewerSnapshotsAdvice)});
   for (const metadata::Schedule& schedule : status.schedules) {
     if (!is_overdue(schedule, status.schedules_at)) continue;
     const char* job = schedule.name.starts_with(procedures::kStandbyScheduleName)
@@ -69,6 +73,8 @@ void describe_schedules(const ClusterStatus& status, Metrics& metrics) {
               status.counters.held_bytes);
   metrics.add("dogfs_tree_snapshot_metadata_bytes", "Old rows that tree snapshots keep in memory.",
               status.counters.old_row_bytes);
+  if (!status.schedules.empty())
+    metrics.add("dogfs_tree_snapshots", "Tree snapshots of the cluster.", status.tree_snapshots);
   for (const metadata::Schedule& schedule : status.schedules) {
     const std::string labels = metric_label("kind", schedule_kind_name(schedule)) + ',' +
                                metric_label("name", schedule.name);

@@ -236,6 +236,14 @@ groups:
           summary: "Changes are missing from the audit log of {{ $labels.instance }}."
           next_step: "Check space and permissions in the directory of its --audit-log."
 
+      - alert: DogfsManySnapshots
+        expr: dogfs_tree_snapshots > 2999
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has {{ $value }} snapshots, and schedules stop at 4000."
+          next_step: "Delete old snapshots, or run: dogfs snapshot schedule PATH --keep 24h,30d"
+
       - alert: DogfsScheduleOverdue
         expr: dogfs_schedule_overdue > 0
         for: 5m

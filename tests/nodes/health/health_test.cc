@@ -116,6 +116,14 @@ TEST_CASE("status warns of a clock that is off in either direction") {
   }
 }
 
+TEST_CASE("status warns long before the snapshots reach their limit") {
+  Examined cluster;
+  cluster.status.tree_snapshots = 2999;
+  CHECK_EQ(cluster.codes(), "");
+  cluster.status.tree_snapshots = 3000;
+  CHECK_EQ(cluster.codes(), "MANY_SNAPSHOTS");
+}
+
 TEST_CASE("a snapshot or backup is overdue when it is late by half its interval") {
   Examined cluster;
   const auto minute = [](int64_t count) { return WallTime{count * 60'000'000'000}; };

@@ -4,6 +4,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/transport/session.h"
 
 namespace dogfs::procedures {
@@ -47,6 +48,8 @@ Task<Result<nodes::ClusterStatus>> status_with_schedules(nodes::Client& client) 
   if (!listed && !listed.error().is(Code::kDenied)) co_return fail(listed.error());
   if (!listed || listed->empty()) co_return std::move(status);
   status.schedules = *std::move(listed);
+  if (const auto all = co_await nodes::list_tree_snapshots(client))
+    status.tree_snapshots = all->size();
   const auto time = co_await client.cluster_time();
   status.schedules_at = time ? time->stamp : client.put_parts().env.wall_now();
   co_return std::move(status);
