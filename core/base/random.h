@@ -57,7 +57,7 @@ class Random {
     z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
     return z ^ (z >> 31);
   }
-  std::array<uint64_t, 4> state_;
+  uint64_t state_[4];  // without the optimiser, each index of a std::array costs two calls
 };
 
 }  // namespace dogfs
