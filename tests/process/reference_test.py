@@ -59,8 +59,12 @@ class Reference(unittest.TestCase):
             reference.parse_help("Not in this build\n")
 
     def test_a_renamed_key_is_reported(self):
-        with self.assertRaisesRegex(reference.Mismatch, ": add rack, remove zone$"):
-            reference.check_keys(reference.KEY_READER.read_text().replace('"zone"', '"rack"'))
+        with self.assertRaisesRegex(reference.Mismatch, ": add costs, remove usage$"):
+            reference.check_keys(reference.KEY_READER.read_text().replace('"usage"', '"costs"'))
+
+    def test_a_row_of_the_settings_gives_its_key(self):
+        keys = reference.keys_of_settings(reference.SETTINGS.read_text().replace("zone", "rack"))
+        self.assertIn(("rack", "string", "As `--rack`"), keys["Both kinds of server"])
 
     def test_a_new_variable_without_an_option_is_reported(self):
         names = [*reference.VARIABLES, "DOGFS_NEW", "DOGFS_ZONE"]

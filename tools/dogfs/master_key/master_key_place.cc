@@ -161,11 +161,8 @@ bool restore_key_readers(const fs::path& file, const struct stat& before, const 
 }  // namespace
 
 void add_master_key_options(CLI::App& command, MasterKeyPlace& place) {
-  command.add_option(
-      "--master-key-file", place.file,
-      "File with the master key of encrypted files [default: systemd's credential master-key]");
-  command.add_option("--master-key-command", place.command,
-                     "Shell command that prints the master key, in hexadecimal digits or base64");
+  command.add_option("--master-key-file", place.file, kMasterKeyFileHelp);
+  command.add_option("--master-key-command", place.command, kMasterKeyCommandHelp);
 }
 
 Result<MasterKeyPlace> settled(MasterKeyPlace place) {

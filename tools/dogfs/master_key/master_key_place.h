@@ -14,6 +14,11 @@ class App;
 
 namespace dogfs::tool {
 
+inline constexpr const char* kMasterKeyFileHelp =
+    "File with the master key of encrypted files [default: systemd's credential master-key]";
+inline constexpr const char* kMasterKeyCommandHelp =
+    "Shell command that prints the master key, in hexadecimal digits or base64";
+
 struct MasterKeyPlace {
   std::string file;
   std::string command;  // for /bin/sh

@@ -19,6 +19,7 @@
 #include "tools/dogfs/server/log_file.h"
 #include "tools/dogfs/server/server_config.h"
 #include "tools/dogfs/server/server_flags.h"
+#include "tools/dogfs/server/server_settings.h"
 #include "tools/dogfs/server/server_trust.h"
 #include "tools/dogfs/server/service_notice.h"
 
@@ -143,7 +144,6 @@ struct Kind {
   const char* name;
   const char* what;
   bool metadata;
-  void (*add_flags)(CLI::App&, ServerFlags&);
   RunServer run;
 };
 
@@ -162,13 +162,13 @@ void warn_of_unused_options(const CLI::App& command, ServerConfig& config) {
 
 CLI::App& add_server(CLI::App& app, Output& output, const Kind& kind) {
   CLI::App* command = app.add_subcommand(kind.name, kind.what);
-  auto flags = std::make_shared<ServerFlags>();
-  kind.add_flags(*command, *flags);
-  command->callback([&output, flags, kind, command] {
+  auto settings = std::make_shared<ServerSettings>(kind.metadata);
+  settings->add_flags(*command);
+  command->callback([&output, settings, kind, command] {
     if (!command->get_subcommands().empty()) return;
-    auto config = config_of(*flags, kind.metadata);
+    auto config = config_of(*settings, kind.metadata);
     if (!config) return output.error(config.error());
-    if (!flags->config.empty()) warn_of_unused_options(*command, *config);
+    if (!settings->flags.config.empty()) warn_of_unused_options(*command, *config);
     if (const auto code = serve(*config, kind.run))
       output.set_exit_code(*code);
     else
@@ -180,12 +180,9 @@ CLI::App& add_server(CLI::App& app, Output& output, const Kind& kind) {
 }  // namespace
 
 void add_server_commands(CLI::App& app, Output& output) {
-  add_server(
-      app, output,
-      {"meta", "Run a metadata server in this process", true, add_metadata_flags, run_metadata});
-  CLI::App& chunk = add_server(
-      app, output,
-      {"chunk", "Run a chunk server in this process", false, add_chunk_flags, run_chunk});
+  add_server(app, output, {"meta", "Run a metadata server in this process", true, run_metadata});
+  CLI::App& chunk =
+      add_server(app, output, {"chunk", "Run a chunk server in this process", false, run_chunk});
   add_inspect_command(chunk, output);
 }
 

@@ -5,9 +5,9 @@
 #include "tools/dogfs/cli/settings/home.h"
 #include "tools/dogfs/cli/settings/settings_file.h"
 #include "tools/dogfs/cli/settings/text_file.h"
-#include "tools/dogfs/cli/text/quantity.h"
 #include "tools/dogfs/server/server_master_key.h"
 #include "tools/dogfs/server/server_names.h"
+#include "tools/dogfs/server/server_settings.h"
 #include "tools/dogfs/server/server_trust.h"
 #include "tools/dogfs/server/service_notice.h"
 
@@ -31,9 +31,6 @@ void read_common_keys(const Settings& settings, ServerConfig& config) {
   config.cluster = ClusterId(settings.digits("cluster", 16));
   config.data_directory = settings.text("data");
   config.listen = settings.address("listen");
-  if (settings.has("zone")) config.zone = settings.text("zone");
-  if (settings.has("log_level"))
-    config.log_level = settings.parsed("log_level", parse_log_level(settings.text("log_level")));
   if (settings.has("usage")) config.usage_file = settings.text("usage");
   for (const Settings& row : settings.objects("metadata"))
     config.metadata.push_back({metadata_id(row), row.text("name"), row.address("address")});
@@ -42,26 +39,6 @@ void read_common_keys(const Settings& settings, ServerConfig& config) {
 
 void read_metadata_keys(const Settings& settings, ServerConfig& config) {
   config.id = metadata_id(settings);
-  nodes::Founding& founding = config.founding;
-  if (settings.has("policy"))
-    founding.policy = settings.parsed("policy", placement::Policy::parse(settings.text("policy")),
-                                      founding.policy);
-  if (const auto bytes =
-          settings.optional_number("block_bytes", {limits::kBlockBytesMin, limits::kBlockBytesMax}))
-    founding.block_bytes = *bytes;
-  if (const auto bytes = settings.optional_number("inline_bytes", {0, limits::kInlineBytesMax}))
-    founding.inline_bytes = static_cast<uint32_t>(*bytes);
-  config.lease_drift_percent = settings.optional_number("lease_drift_percent", {0, 1000});
-  config.rebuild_after_seconds = settings.optional_number("rebuild_after_seconds");
-  config.delete_after_seconds = settings.optional_number("delete_after_seconds");
-  config.suspect_after_seconds = settings.optional_number("suspect_after_seconds");
-  config.dead_after_seconds = settings.optional_number("dead_after_seconds");
-  config.replace_after_seconds = settings.optional_number("replace_after_seconds");
-  config.memory_limit_bytes =
-      settings.optional_number("memory_limit_bytes", {limits::kMemoryLimitBytesMin, INT64_MAX});
-  if (settings.has("master_key_file")) config.master_key.file = settings.text("master_key_file");
-  if (settings.has("master_key_command"))
-    config.master_key.command = settings.text("master_key_command");
   const std::string founded = settings.has("founded") ? settings.text("founded") : "";
   if (!settings.has("bootstrap")) return;
   config.bootstrap = read_bootstrap(settings.object("bootstrap"));
@@ -70,9 +47,6 @@ void read_metadata_keys(const Settings& settings, ServerConfig& config) {
 
 void read_chunk_keys(const Settings& settings, ServerConfig& config) {
   if (settings.has("more_data")) config.more_directories = settings.texts("more_data");
-  config.replace_lost = settings.has("replace_lost") && settings.flag("replace_lost");
-  config.scrub_bytes_per_second = settings.optional_number("scrub_bytes_per_second");
-  config.repair_bytes_per_second = settings.optional_number("repair_bytes_per_second");
 }
 
 // In a copied cluster the paths and ports are those of the original, which may be running. A copy
@@ -94,31 +68,27 @@ Result<void> check_home(const Home& home, const ServerConfig& config,
 Result<ServerConfig> read_config_file(SettingsFile& file, const std::filesystem::path& path,
                                       bool metadata) {
   const Settings settings = file.root();
-  ServerConfig config;
+  ServerSettings table(metadata);
+  ServerConfig& config = table.config;
   read_common_keys(settings, config);
   (metadata ? read_metadata_keys : read_chunk_keys)(settings, config);
+  table.read_keys(settings);
   std::optional<Home> home;  // an older version wrote none
   if (settings.has("home")) home = home_from(settings.object("home"));
-  const auto optional_text = [&](const char* key) {
-    return settings.has(key) ? settings.text(key) : "";
-  };
-  const TrustSettings trust{.token = optional_text("token"),
-                            .token_file = optional_text("token_file"),
-                            .recovery_file = metadata ? optional_text("recovery_file") : ""};
   TRY(warnings, file.finish());
   config.warnings = std::move(warnings);
   if (home) TRY_VOID(check_home(*home, config, path));
   TRY_VOID(check_server_names(config, ConfigSource::kFile));
   for (std::string& warning : config.warnings)
     warning = fmt::format("{}: {}", path.string(), warning);
-  TRY_VOID(apply_trust(trust, metadata, config));
+  TRY_VOID(apply_trust(table.flags.trust, metadata, config));
   return config;
 }
 
 }  // namespace
 
 nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
-  nodes::MetadataNodeOptions options;
+  nodes::MetadataNodeOptions options = metadata_node;
   options.raft.node = id;
   options.raft.cluster = cluster;
   options.raft.directory = data_directory;
@@ -132,38 +102,25 @@ nodes::MetadataNodeOptions ServerConfig::metadata_options() const {
   if (!spent_file.empty())
     options.raft.founded = [path = spent_file] { return remove_durably(path); };
   options.raft.seeds = seeds;
-  options.raft.lease_drift_percent = lease_drift_percent;
   options.name = name;
   options.zone = zone;
   options.advertise = advertise;
   options.listen = listen;
   options.listening = [] { tell_service_manager("READY=1"); };
-  options.founding = founding;
   options.master_key = master_key_source(master_key);
   options.trust = trust;
-  if (suspect_after_seconds)
-    options.liveness.suspect_after = std::chrono::seconds(*suspect_after_seconds);
-  if (dead_after_seconds) options.liveness.dead_after = std::chrono::seconds(*dead_after_seconds);
-  options.memory_limit_bytes = memory_limit_bytes.value_or(0);
-  if (replace_after_seconds)
-    options.groups.replace_after = std::chrono::seconds(*replace_after_seconds);
-  if (delete_after_seconds) options.deletion.grace = std::chrono::seconds(*delete_after_seconds);
-  if (rebuild_after_seconds)
-    options.repair.rebuild_after = std::chrono::seconds(*rebuild_after_seconds);
   return options;
 }
 
 nodes::ChunkNodeOptions ServerConfig::chunk_options(const std::vector<Disk*>& disks) const {
-  nodes::ChunkNodeOptions options;
+  nodes::ChunkNodeOptions options = chunk_node;
   options.directories = {{.path = "", .disk = disks.at(0), .name = data_directory}};
   for (size_t i = 0; i < more_directories.size(); ++i)
     options.directories.push_back(
         {.path = "", .disk = disks.at(i + 1), .name = more_directories[i]});
   for (auto& directory : options.directories)
     directory.rotational = net::is_rotational(directory.name);
-  options.replace_lost = replace_lost;
   options.scrub.bytes_per_second = scrub_bytes_per_second.value_or(options.scrub.bytes_per_second);
-  if (repair_bytes_per_second) options.repair.bytes_per_second = *repair_bytes_per_second;
   if (scrub_bytes_per_second) options.scrub.pass_within = {};
   options.name = name;
   options.zone = zone;

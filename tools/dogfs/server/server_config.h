@@ -25,7 +25,6 @@ struct ServerConfig {
   std::string data_directory;
   std::vector<std::string> more_directories;       // of a chunk server with several disks
   std::optional<uint64_t> scrub_bytes_per_second;  // of each disk; 0: no scrub
-  bool replace_lost = false;  // blank directories take the place of those that are missing
   LogLevel log_level = LogLevel::kInfo;
   std::string audit_log;   // path; empty: there is none
   std::string usage_file;  // gets what the server used, when it ends in order; may be empty
@@ -39,19 +38,13 @@ struct ServerConfig {
   std::optional<nodes::Bootstrap> bootstrap;
   std::string founded_file;  // written when the bootstrap has been used for good; may be empty
   std::string spent_file;    // removed at that moment; may be empty
-  nodes::Founding founding;
   nodes::TrustOptions trust;
-  std::string recovery_file;                        // that trust.foundation was read from
-  std::optional<uint64_t> lease_drift_percent;      // of the leader lease; absent: none
-  std::optional<uint64_t> rebuild_after_seconds;    // that a chunk server is dead
-  std::optional<uint64_t> suspect_after_seconds;    // that it is silent
-  std::optional<uint64_t> dead_after_seconds;       // likewise
-  std::optional<uint64_t> replace_after_seconds;    // that a metadata server is silent
-  std::optional<uint64_t> memory_limit_bytes;       // of a metadata server
-  std::optional<uint64_t> delete_after_seconds;     // that a block is garbage
-  std::optional<uint64_t> repair_bytes_per_second;  // of a chunk server
+  std::string recovery_file;  // that trust.foundation was read from
   MasterKeyPlace master_key;
   std::vector<std::string> warnings;  // about the configuration itself, for the server's log
+  // The options that rows of ServerSettings set. The two functions below complete them.
+  nodes::MetadataNodeOptions metadata_node;
+  nodes::ChunkNodeOptions chunk_node;
 
   nodes::MetadataNodeOptions metadata_options() const;
   // `disks`: of the data directories, in order.

@@ -11,19 +11,14 @@
 // (nodes/metadata/membership/entrance.h). When all metadata is lost, --cluster-id founds a cluster
 // under the id of old, for its names to be imported.
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/base/error.h"
 #include "core/base/ids.h"
 #include "core/env/task.h"
-#include "tools/dogfs/master_key/master_key_place.h"
 #include "tools/dogfs/server/server_trust.h"
 
-namespace CLI {
-class App;
-}
 namespace dogfs {
 class Env;
 }
@@ -31,7 +26,9 @@ class Env;
 namespace dogfs::tool {
 
 struct ServerConfig;
+class ServerSettings;
 
+// The flags that config_of() interprets. All other flags go straight into the ServerConfig.
 struct ServerFlags {
   std::string config;  // instead of all others but the next
   std::string audit_log;
@@ -46,27 +43,12 @@ struct ServerFlags {
   std::string listen;
   std::string advertise;
   std::vector<std::string> data;
-  bool replace_lost = false;
-  std::optional<uint64_t> scrub_kib;
-  std::string zone;
   std::string policy = "rs-4-2";
-  std::optional<uint64_t> lease_drift_percent;
-  std::string rebuild_after;  // empty: the default
-  std::string suspect_after;  // likewise
-  std::string delete_after;   // likewise
-  std::string dead_after;     // likewise
-  std::string replace_after;  // likewise
-  std::string memory_limit;   // likewise
-  std::optional<uint64_t> repair_mib;
-  MasterKeyPlace master_key;
 };
-
-void add_metadata_flags(CLI::App& command, ServerFlags& flags);
-void add_chunk_flags(CLI::App& command, ServerFlags& flags);
 
 // The configuration that the flags, or their file, stand for, as far as it is known before the
 // directory and the cluster are asked. kInvalid, kNotFound.
-Result<ServerConfig> config_of(const ServerFlags& flags, bool metadata);
+Result<ServerConfig> config_of(ServerSettings& settings, bool metadata);
 
 // 1 to 16 hexadecimal digits, not all 0; else kInvalid.
 Result<ClusterId> parse_cluster_id(const std::string& text);

@@ -4,8 +4,6 @@
 #include <fstream>
 #include <sstream>
 
-#include <CLI/CLI.hpp>
-
 #include "core/trust/changes.h"
 #include "nodes/metadata/membership/group_recovery.h"
 #include "nodes/server/trust_file.h"
@@ -112,20 +110,6 @@ Result<trust::ServerCredentials> read_own_key(const std::string& data_directory)
   auto own = nodes::TrustFile::decode(bytes.view());
   if (!own) return fail(own.error().in(path));
   return own;
-}
-
-void add_token_flags(CLI::App& command, TrustSettings& settings) {
-  command.add_option("--token", settings.token,
-                     "Join token of a secure cluster, which also names its metadata servers. "
-                     "Prefer the variable or --token-file: ps shows options");
-  command.add_option("--token-file", settings.token_file, "File that holds the join token");
-}
-
-void add_recovery_flags(CLI::App& command, TrustSettings& settings) {
-  command.add_option("--recovery-file", settings.recovery_file,
-                     "With --bootstrap: bring back the secure cluster of this file");
-  command.add_flag("--secure", settings.secure,
-                   "With --bootstrap: create a secure cluster, and write its --recovery-file");
 }
 
 Result<void> apply_trust(const TrustSettings& settings, bool metadata, ServerConfig& config) {

@@ -8,10 +8,6 @@
 #include "core/env/env.h"
 #include "core/trust/trust.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dogfs::tool {
 
 struct ServerConfig;
@@ -27,9 +23,6 @@ struct TrustSettings {
 bool has_own_key(const std::string& data_directory);
 // From its file `trust`, also while the server runs. kNotFound, kDenied, kCorrupt.
 Result<trust::ServerCredentials> read_own_key(const std::string& data_directory);
-
-void add_token_flags(CLI::App& command, TrustSettings& settings);
-void add_recovery_flags(CLI::App& command, TrustSettings& settings);
 
 // Reads the files, and fills in `trust`, `founds` and the token's addresses. The data directory of
 // the configuration must be known. kInvalid, kNotFound, kDenied.

@@ -2,9 +2,9 @@
 
     python3 tools/manual/generator/reference.py PROGRAM
 
-Options and their variables come from PROGRAM's --help. The keys of server.json and the variables
-without an option have no help, so they are described here. Generation fails if those descriptions
-disagree with the names that the sources read.
+Options and their variables come from PROGRAM's --help, and the settings in server.json from the
+table in server_settings.cc. The keys of a server's identity and the variables without an option
+are described here. Generation fails if those descriptions disagree with the sources.
 """
 
 import argparse
@@ -18,8 +18,13 @@ from dataclasses import dataclass
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PAGE = ROOT / "tools/manual/configuration.md"
 KEY_READER = ROOT / "tools/dogfs/server/server_config.cc"
+SETTINGS = ROOT / "tools/dogfs/server/server_settings.cc"
 
 COMMANDS = ("meta", "chunk", "gateway", "mount", "cluster up", "admin init", "admin policy")
+
+SECTIONS = {"both": "Both kinds of server", "meta": "Metadata servers", "chunk": "Chunk servers"}
+JSON_TYPES = {"text": "string", "parsed": "string", "boolean": "boolean", "number": "number",
+              "rate": "number", "size": "number", "seconds": "number"}
 
 # Key, type, meaning.
 KEYS = {
@@ -32,32 +37,12 @@ KEYS = {
         ("metadata[].id", "number", "That server's `--id`"),
         ("metadata[].name", "string", "That server's name"),
         ("metadata[].address", "string", "That server's host:port"),
-        ("zone", "string", "As `--zone`"),
-        ("log_level", "string", "As `--log-level`"),
-        ("token", "string", "As `--token`"),
-        ("token_file", "string", "As `--token-file`"),
     ],
     "Metadata servers": [
         ("id", "number, required", "As `--id`"),
-        ("policy", "string", "As `--policy`"),
-        ("block_bytes", "number", "Block size of a new cluster"),
-        ("inline_bytes", "number", "Largest inline file of a new cluster"),
-        ("lease_drift_percent", "number", "As `--lease-drift-percent`"),
-        ("suspect_after_seconds", "number", "As `--suspect-after`"),
-        ("dead_after_seconds", "number", "As `--dead-after`"),
-        ("delete_after_seconds", "number", "As `--delete-after`"),
-        ("rebuild_after_seconds", "number", "As `--rebuild-after`"),
-        ("replace_after_seconds", "number", "As `--replace-after`"),
-        ("memory_limit_bytes", "number", "As `--memory-limit`"),
-        ("master_key_file", "string", "As `--master-key-file`"),
-        ("master_key_command", "string", "As `--master-key-command`"),
-        ("recovery_file", "string", "As `--recovery-file`"),
     ],
     "Chunk servers": [
         ("more_data", "array of strings", "The data directories of additional disks"),
-        ("replace_lost", "boolean", "As `--replace-lost`"),
-        ("scrub_bytes_per_second", "number", "As `--scrub-kib`, in bytes"),
-        ("repair_bytes_per_second", "number", "As `--repair-mib`, in bytes"),
     ],
     "Bookkeeping of a local cluster": [
         ("bootstrap", "object", "Makes a metadata server an initial member of a new cluster"),
@@ -159,6 +144,21 @@ def check_keys(source: str) -> None:
     check_names("KEYS", described, set(re.findall(r'\w\(\s*"([a-z0-9_]+)"', source)))
 
 
+def keys_of_settings(source: str) -> dict[str, list[tuple[str, str, str]]]:
+    """The keys in the table of settings, in the form of KEYS."""
+    source = re.sub(r'"\s+"', "", source)  # joins wrapped literals
+    row = re.compile(r'\{"([\w-]*)",\s+"(\w+)",\s+binding::(\w+)\(.*?\),\s+"?([^"]*?)"?\},', re.S)
+    keys: dict[str, list[tuple[str, str, str]]] = {}
+    for server, body in re.findall(r"(?s)> settings_of_(\w+)(.*?)\n}", source):
+        for flag, key, binding, text in row.findall(body):
+            if binding not in JSON_TYPES:
+                raise Mismatch(f"add the binding {binding} to JSON_TYPES in reference.py")
+            unit = ", in bytes" if binding == "rate" else ""
+            keys.setdefault(SECTIONS[server], []).append(
+                (key, JSON_TYPES[binding], f"As `{flag}`{unit}" if flag else text))
+    return keys
+
+
 def check_variables(source: str, of_options: set[str]) -> None:
     # The simulator sets AWS variables for other programs; only reads count here.
     read = re.findall(r'"((?:DOGFS|XDG)_\w+)"', source) + re.findall(r'getenv\("(AWS_\w+)"', source)
@@ -188,7 +188,9 @@ def generate(program: pathlib.Path) -> str:
 
     check_keys(KEY_READER.read_text())
     parts.append(SERVER_JSON)
-    for title, rows in KEYS.items():
+    settings = keys_of_settings(SETTINGS.read_text())
+    for title, described in KEYS.items():
+        rows = described + settings.get(title, [])
         parts += [f"### {title}", table(
             ("key", "type", "meaning"), ((code(key), kind, text) for key, kind, text in rows))]
 
