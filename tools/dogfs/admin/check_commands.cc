@@ -265,8 +265,8 @@ Task<Result<void>> fsck(Context context, GroupAdmin& admin, CheckRequest request
                                                   : "all have what they should"));
   if (report.weak_files > 0)
     output.line(
-        fmt::format("{} weaker than the directory; to strengthen a file: dogfs cp FILE NEW && "
-                    "dogfs mv NEW FILE",
+        fmt::format("{} weaker than the directory; to strengthen in place: dogfs admin policy DIR "
+                    "--policy POLICY --existing",
                     counted(report.weak_files, "file")));
   if (!request.deep) output.line("their bytes were not read; --deep does that");
   if (!report.lost.empty() || report.missing > 0 || !report.degraded.empty())
