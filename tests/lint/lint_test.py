@@ -55,6 +55,23 @@ class Table(unittest.TestCase):
                 self.assertEqual(findings(path, text), [])
 
 
+class FieldNumbersTest(Table):
+    PACKED = "struct A {\n  auto fields(this auto& self) { return std::tie(self.a); }\n};\n"
+    RAW = "%s f() {\n  Encoder out;\n}\n"
+    bad = [("field numbers", path, text) for path, text in [
+        ("nodes/a.cc", PACKED),
+        ("nodes/a.cc", "void f() { call.set_step(metadata::pack(7)); }\n"),
+        ("nodes/a.cc", RAW % "rpc::Reply"),
+        ("nodes/a_calls.cc", RAW % "Buffer"),
+        ("nodes/metadata/partition/participant.h", HEADER + 3 * PACKED),
+    ]]
+    good = [
+        ("nodes/metadata/partition/participant.h", HEADER + 2 * PACKED),
+        ("nodes/a_file.cc", RAW % "Buffer"),
+        ("nodes/a.cc", 'struct A {\n  void describe(auto& fields) { fields(1, "a", a); }\n};\n'),
+    ]
+
+
 class ErrorTextTest(Table):
     LEGACY = 'Reason %s(Error e) {\n  if (e.message.contains("full")) return kQuota;\n}\n'
     bad = [("error text", "nodes/a.cc", "bool f() {\n  " + body + ";\n}\n") for body in [
@@ -356,9 +373,21 @@ dogfs_library(namespace_rules core/namespace/rules LINK namespace_store)
         self.assertEqual(self.rules("core/raft/a.cc", "", row), ["layer"])
 
     def test_an_operation_does_not_ask_for_groups(self):
-        asks = "bool f() { return tables.partitioned(); }\n"
+        asks = "bool f() { return tables.local().partitioned(); }\n"
         self.assertEqual(self.rules("core/namespace/rules/a.cc", asks), ["layer"])
         self.assertEqual(self.rules("core/namespace/store/a.cc", asks), [])
+
+    def test_a_class_of_the_store_has_at_most_50_public_methods(self):
+        def sized(more, path="core/namespace/store/a.cc"):
+            return self.rules(path, "class A {\n public:\n" + "  int f(int a = g());\n" * 50 + more)
+
+        for more in ("};\n", " private:\n  void g();\n};\n", "  int a = g();\n};\n",
+                     "  std::function<void(int)> a;\n};\n", "  struct B { void g(); };\n};\n"):
+            self.assertEqual(sized(more), [], more)
+        for more in ("  int g() { return f(); }\n};\n", "  bool operator==(A) const;\n};\n",
+                     "};\nstruct B : A {};\nstruct C : B { void g(); };\n"):
+            self.assertEqual(sized(more), ["class size"], more)
+            self.assertEqual(sized(more, "core/namespace/rules/a.cc"), [], more)
 
     def test_legacy_has_one_header(self):
         include = '#include "core/namespace/rules/legacy/%s.h"\n'

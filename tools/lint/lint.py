@@ -11,8 +11,10 @@ import sys
 from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
+import class_size
 import determinism
 import error_texts
+import field_numbers
 import layers
 import linters
 import private_names
@@ -34,6 +36,7 @@ _SHAPE_RULES = [
     ("doctest last", shape.check_doctest),
     ("coroutine", determinism.check_coroutines),
     ("error text", error_texts.check),
+    ("field numbers", field_numbers.check),
     ("proto map", determinism.check_proto),
 ]
 
@@ -82,6 +85,8 @@ def check(sources, cmake):
     new = linters.added({source.path for source in sources}, linters.first_release())
     for path, line, found, advice in private_names.check(sources, table, new):
         yield Finding(path, line, "private name", found, advice)
+    for path, line, found, advice in class_size.check(sources):
+        yield Finding(path, line, "class size", found, advice)
     for path, found, advice in shape.check_folders(sources):
         yield Finding(path, 1, "folder", found, advice)
     for path, found, advice in shape.check_readmes(sources):
