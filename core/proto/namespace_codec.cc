@@ -3,51 +3,18 @@
 #include "core/base/error_coding.h"
 #include "core/base/limits.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/proto/cluster_codec.h"
 #include "core/proto/namespace_fields.h"
 #include "core/proto/wire_reader.h"
 #include "core/proto/wire_writer.h"
 
-namespace dogfs {
-
-constexpr std::pair<Code, Code> choices(Code) { return {Code::kInvalid, Code::kUnsupported}; }
-
-}  // namespace dogfs
-
 namespace dogfs::proto {
-namespace {
-
-// Instead of an answer.
-struct Refusal {
-  Code code = Code::kInvalid;
-  std::string message;
-  uint32_t reason = 0;
-  void describe(auto& fields) {
-    fields(1, "code", code);
-    fields(2, "message", message);
-    fields(3, "reason", reason);
-  }
-};
-
-}  // namespace
-
-template <>
-inline constexpr WireField kFieldOf<Refusal>{1, "refused"};
-
 namespace {
 
 // An answer as it is sent.
 template <class Value>
 struct Sent {
   const Value& value;
-  void describe(auto& fields) { fields.one_of("answer", value); }
-};
-
-// An answer or a refusal, as it arrives.
-template <class Value>
-struct Outcome;
-template <class... Kinds>
-struct Outcome<std::variant<Kinds...>> {
-  std::variant<Refusal, Kinds...> value;
   void describe(auto& fields) { fields.one_of("answer", value); }
 };
 
@@ -67,7 +34,7 @@ std::string encode_outcome(const Result<Value>& outcome) {
 
 template <class Value>
 Result<Result<Value>> decode_outcome(std::string_view bytes, std::string_view what) {
-  TRY(outcome, WireReader::read<Outcome<typename Value::Variant>>(bytes, what));
+  TRY(outcome, WireReader::read<AnswerOrRefusal<typename Value::Variant>>(bytes, what));
   Result<Value> answer = std::visit(
       []<class Kind>(Kind& kind) -> Result<Value> {
         if constexpr (std::is_same_v<Kind, Refusal>) {
@@ -158,10 +125,7 @@ Result<> check(const metadata::BlockReferrers& referrers) {
   return {};
 }
 
-Result<> check(const placement::MapChanges& changes) {
-  for (const auto& node : changes.nodes) TRY_VOID(placement::validate_node(node));
-  return {};
-}
+Result<> check(const placement::MapChanges& changes) { return validate(changes); }
 
 template <class Other>
 Result<> check(const Other&) {

@@ -1,6 +1,6 @@
 #pragma once
-// Bytes of commands, queries and their answers: the messages of namespace.proto as the values they
-// carry. Bytes of a command are also the payload of a log entry.
+// Bytes of commands, queries and their answers. Bytes of a command are also the payload of a log
+// entry.
 //
 // Everything decoded is validated (counts, enums, policies, ranges): bytes may come from anybody.
 // kCorrupt: not such a message; kInvalid and kTooLarge: one that says what cannot be; kUnsupported:

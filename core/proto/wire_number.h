@@ -47,6 +47,17 @@ struct WireNumber<bool> {
   static std::optional<bool> value(uint64_t raw) { return raw != 0; }
 };
 
+// Zigzag encoding: small negative numbers are short, too.
+template <>
+struct WireNumber<int64_t> {
+  static constexpr WireType kType = WireType::kVarint;
+  static constexpr std::string_view kName = "sint64";
+  static uint64_t raw(int64_t value) { return static_cast<uint64_t>(value << 1 ^ value >> 63); }
+  static std::optional<int64_t> value(uint64_t raw) {
+    return static_cast<int64_t>(raw >> 1 ^ -(raw & 1));
+  }
+};
+
 // Those that are a uint32 there and fewer here.
 template <>
 struct WireNumber<uint16_t> : WireNumber<uint32_t> {

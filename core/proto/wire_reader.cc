@@ -1,5 +1,7 @@
 #include "core/proto/wire_reader.h"
 
+#include "core/namespace/api/path.h"
+
 namespace dogfs::proto {
 namespace {
 
@@ -9,6 +11,7 @@ constexpr uint32_t kBeginGroup = 3;
 constexpr uint32_t kEndGroup = 4;
 constexpr size_t kTagBytesMax = 5;
 constexpr size_t kVarintBytesMax = 10;
+constexpr size_t kUsualOpenFields = 32;
 
 uint32_t tag_of(int number, WireType type) {
   return static_cast<uint32_t>(number) << kTypeBits | static_cast<uint32_t>(type);
@@ -87,6 +90,28 @@ class Scanner {
 };
 
 }  // namespace
+
+bool WireReader::begin() {
+  entries_.reserve(kUsualOpenFields);
+  if (bytes_.size() <= limits::kFrameMessageBytesMax) return open(bytes_);
+  refuse_bytes();
+  return false;
+}
+
+Result<> WireReader::call_result() const {
+  if (!error_) return {};
+  return fail(error_->is(Code::kUnsupported) ? *error_ : error_->as(Code::kInvalid));
+}
+
+void WireReader::operator()(int number, std::string_view name, Buffer& value, size_t most) {
+  value = Buffer::take(checked_text(name, last_text(number).value_or(""), most));
+}
+
+void WireReader::utf8(int number, std::string_view, std::string& value) {
+  for (size_t i = first_; i < entries_.size(); ++i)
+    if (is_text(i, number) && !metadata::is_utf8(text_at(i))) refuse_bytes();
+  value = last_text(number).value_or("");
+}
 
 bool WireReader::open(std::string_view part) {
   Scanner in(part);
@@ -197,6 +222,7 @@ std::vector<uint64_t> WireReader::numbers(int number, std::string_view name, Wir
   for (size_t i = first_; i < entries_.size(); ++i) {
     const bool packed = is_text(i, number);
     if (!packed && entries_[i].tag != tag_of(number, type)) continue;
+    if (packed && out.empty()) out.reserve(std::min(most, text_at(i).size() / sizeof(uint64_t)));
     Scanner in(packed ? text_at(i) : bytes_.substr(entries_[i].at));
     for (uint64_t raw = 0; !in.at_end();) {
       if (!in.number(raw, type)) {
@@ -207,7 +233,8 @@ std::vector<uint64_t> WireReader::numbers(int number, std::string_view name, Wir
       if (!packed) break;
     }
   }
-  return checked_count(name, count, most) ? out : std::vector<uint64_t>();
+  if (!checked_count(name, count, most)) out.clear();
+  return out;
 }
 
 size_t WireReader::count(int number) const {

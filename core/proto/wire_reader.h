@@ -34,13 +34,16 @@ class WireReader {
   static Result<T> read(std::string_view bytes, std::string_view what) {
     WireReader reader(bytes, what);
     T message;
-    if (bytes.size() > limits::kFrameMessageBytesMax) {
-      reader.refuse_bytes();
-    } else if (reader.open(bytes)) {
-      message.describe(reader);
-    }
+    if (reader.begin()) message.describe(reader);
     if (reader.error_) return fail(*std::move(reader.error_));
     return message;
+  }
+  // Overwrites every described member. As for all calls, kInvalid replaces kCorrupt and kTooLarge.
+  template <class T>
+  static Result<> read_call(std::string_view bytes, std::string_view what, T& message) {
+    WireReader reader(bytes, what);
+    if (reader.begin()) message.describe(reader);
+    return reader.call_result();
   }
 
   template <class T>
@@ -55,6 +58,7 @@ class WireReader {
       message(number, value);
     }
   }
+  void operator()(int number, std::string_view name, Buffer& value, size_t most);
   // Of a policy and a digest 0 and nothing say that there is none, of others the field itself.
   template <class T>
   void operator()(int number, std::string_view name, std::optional<T>& value,
@@ -78,9 +82,9 @@ class WireReader {
                   size_t most_bytes = SIZE_MAX) {
     list.clear();
     if constexpr (WireNumeric<T>) {
-      for (const uint64_t raw : numbers(number, name, WireNumber<T>::kType, most)) {
-        set(name, raw, list.emplace_back());
-      }
+      const auto raws = numbers(number, name, WireNumber<T>::kType, most);
+      list = std::vector<T>(raws.size());
+      for (size_t i = 0; i < raws.size(); ++i) set(name, raws[i], list[i]);
     } else if (checked_count(name, count(number), most)) {
       for (size_t i = first_, end = entries_.size(); i < end; ++i) {
         if (!is_text(i, number)) continue;
@@ -107,6 +111,19 @@ class WireReader {
   void fixed(int number, std::string_view, T& value) {
     value = static_cast<T>(last_number(number, WireFixed<T>::kType).value_or(0));
   }
+  void fixed(int number, std::string_view name, std::vector<uint64_t>& list, size_t most) {
+    list = numbers(number, name, WireType::kFixed64, most);
+  }
+  // A number above 255 is read as 255, so that it cannot wrap around to a known value.
+  template <class Enum>
+  void any_value(int number, std::string_view, Enum& value) {
+    const auto raw = static_cast<uint32_t>(last_number(number, WireType::kVarint).value_or(0));
+    value = static_cast<Enum>(std::min<uint32_t>(raw, UINT8_MAX));
+  }
+  void clipped(int number, std::string_view, std::string& value, size_t most) {
+    value = last_text(number).value_or("").substr(0, most);
+  }
+  void utf8(int number, std::string_view, std::string& value);
   template <class Range>
   void ranges(int offsets, std::string_view offsets_name, int lengths,
               std::string_view lengths_name, std::vector<Range>& list, size_t most) {
@@ -120,14 +137,15 @@ class WireReader {
   }
   void constant(int number, std::string_view name, uint32_t value);
 
-  // Of several alternatives the last counts.
+  // Of several alternatives the last counts. Only a variant with std::monostate may have none.
   template <class... Kinds>
   void one_of(std::string_view, std::variant<Kinds...>& variant) {
     static constexpr std::array kNumbers{kFieldOf<Kinds>.number...};
     static constexpr std::array kReaders{
         &WireReader::alternative<Kinds, std::variant<Kinds...>>...};
     const Chosen chosen = choose(kNumbers);
-    if (chosen.number == 0) return refuse_later();
+    if (chosen.number == 0 && !(std::is_same_v<Kinds, std::monostate> || ...))
+      return refuse_later();
     for (size_t i = 0; i < kNumbers.size(); ++i)
       if (chosen.replaced || kNumbers[i] == chosen.number) (this->*kReaders[i])(chosen, variant);
   }
@@ -149,6 +167,9 @@ class WireReader {
 
   WireReader(std::string_view bytes, std::string_view what) : bytes_(bytes), what_(what) {}
 
+  // Opens the outermost message.
+  bool begin();
+  Result<> call_result() const;
   // Adds the fields of a part of the bytes to those of the message that is read.
   bool open(std::string_view part);
   // Reads the fields of that number among these entries, together, as one message.
@@ -161,7 +182,7 @@ class WireReader {
       if (is_text(i, number) && !open(text_at(i))) return;
     }
     first_ = end;
-    value.describe(*this);
+    if constexpr (!std::is_same_v<T, std::monostate>) value.describe(*this);
     entries_.resize(end);
     first_ = outer;
     ++depth_;

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/buffer.h"
 #include "core/base/sha256.h"
 #include "core/proto/wire_number.h"
 
@@ -32,6 +33,24 @@ class WireWriter {
     writer.describe(message);
     return std::move(writer.out_);
   }
+  // The same bytes. A first pass measures the nested messages, so that no written byte is moved.
+  template <class T>
+  static std::string measured_bytes_of(const T& message) {
+    WireWriter writer;
+    writer.pass_ = Pass::kMeasure;
+    writer.describe(message);
+    writer.pass_ = Pass::kMeasured;
+    writer.out_.reserve(writer.counted_);
+    writer.describe(message);
+    return std::move(writer.out_);
+  }
+  template <class T>
+  static size_t size_of(const T& message) {
+    WireWriter writer;
+    writer.pass_ = Pass::kCount;
+    writer.describe(message);
+    return writer.counted_;
+  }
 
   template <class T>
   void operator()(int number, std::string_view name, const T& value, size_t = 0) {
@@ -41,6 +60,9 @@ class WireWriter {
       if (value.empty()) return;
     }
     always(number, name, value);
+  }
+  void operator()(int number, std::string_view, const Buffer& value, size_t) {
+    if (!value.empty()) text(number, value.text());
   }
   template <class T>
   void operator()(int number, std::string_view name, const std::optional<T>& value, size_t = 0) {
@@ -68,7 +90,7 @@ class WireWriter {
       text(number, value);
     } else if constexpr (std::is_same_v<T, Sha256Digest>) {
       text(number, value.view());
-    } else {
+    } else if constexpr (!std::is_same_v<T, std::monostate>) {
       const size_t start = open(number);
       describe(value);
       close(start);
@@ -83,6 +105,17 @@ class WireWriter {
     if (value == 0) return;
     tag(number, WireFixed<T>::kType);
     put(WireFixed<T>::kType, value);
+  }
+  void fixed(int number, std::string_view, const std::vector<uint64_t>& list, size_t);
+  template <class Enum>
+  void any_value(int number, std::string_view name, Enum value) {
+    (*this)(number, name, static_cast<uint32_t>(value));
+  }
+  void clipped(int number, std::string_view, std::string_view value, size_t most) {
+    if (!value.empty()) text(number, value.substr(0, most));
+  }
+  void utf8(int number, std::string_view name, const std::string& value) {
+    (*this)(number, name, value);
   }
   template <class Variant>
   void one_of(std::string_view name, const Variant& variant) {
@@ -105,6 +138,8 @@ class WireWriter {
  private:
   // Room for the fields of a usual message, and for those that follow a long text.
   static constexpr size_t kSpareBytes = 128;
+  // kCount and kMeasure write nothing. kMeasure fills `lengths_`, and kMeasured reads them.
+  enum class Pass : uint8_t { kCount, kMeasure, kMeasured, kSingle };
 
   // A description hands out its members to be read into, too. They are const here again.
   template <class T>
@@ -122,6 +157,10 @@ class WireWriter {
   void close(size_t start);
 
   std::string out_;
+  Pass pass_ = Pass::kSingle;
+  size_t counted_ = 0;
+  std::vector<size_t> lengths_;  // of the nested fields, in the order of their tags
+  size_t next_length_ = 0;
 };
 
 }  // namespace dogfs::proto

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/limits.h"
 #include "core/raft/types.h"
 
 namespace dogfs::raft {
@@ -21,6 +22,12 @@ struct Envelope {
   Member to;
   Term term;
 
+  void describe(auto& fields) {
+    fields(1, "group", group);
+    fields(2, "from", from);
+    fields(3, "to", to);
+    fields(4, "term", term);
+  }
   bool operator==(const Envelope&) const = default;
 };
 
@@ -31,6 +38,11 @@ struct VoteRequest {
   bool transfer = false;  // the leader itself asked for this election: do not protect it
   LogPosition last = {};  // the candidate's last entry
 
+  void describe(auto& fields) {
+    fields(1, "pre_vote", pre_vote);
+    fields(2, "transfer", transfer);
+    fields(3, "last", last);
+  }
   bool operator==(const VoteRequest&) const = default;
 };
 
@@ -38,6 +50,10 @@ struct VoteReply {
   bool pre_vote = false;
   bool granted = false;
 
+  void describe(auto& fields) {
+    fields(1, "pre_vote", pre_vote);
+    fields(2, "granted", granted);
+  }
   bool operator==(const VoteReply&) const = default;
 };
 
@@ -54,6 +70,15 @@ struct AppendRequest {
   uint64_t round_trip = 0;
   bool overtakes = false;  // see overtaking_copy()
 
+  void describe(auto& fields) {
+    fields(1, "previous", previous);
+    fields(2, "entries", entries, limits::kAppendEntriesMax);
+    fields(3, "commit", commit);
+    fields(4, "read_round", read_round);
+    fields(5, "sent_at", sent_at);
+    fields(6, "round_trip", round_trip);
+    fields(7, "overtakes", overtakes);
+  }
   bool operator==(const AppendRequest&) const = default;
 };
 
@@ -67,6 +92,10 @@ struct AppendReply {
     LogIndex previous;
     LogPosition hint;
 
+    void describe(auto& fields) {
+      fields(1, "previous", previous);
+      fields(2, "hint", hint);
+    }
     bool operator==(const Rejection&) const = default;
   };
 
@@ -79,11 +108,21 @@ struct AppendReply {
   uint64_t sent_at = 0;    // of the heartbeat that this answers; 0: of none
   bool overtakes = false;  // this reply or its request; it does not say whether the logs meet
 
+  void describe(auto& fields) {
+    fields(1, "match", match);
+    fields(2, "read_round", read_round);
+    fields(3, "rejection", rejection);
+    fields(4, "short_of_space", short_of_space);
+    fields(5, "sent_at", sent_at);
+    fields(6, "overtakes", overtakes);
+    fields(85, "snapshot_above", snapshot_above);
+  }
   bool operator==(const AppendReply&) const = default;
 };
 
 // Sent by a leader to the voter that is to succeed it: campaign at once (thesis 3.10).
 struct TimeoutNow {
+  void describe(auto&) {}
   bool operator==(const TimeoutNow&) const = default;
 };
 
@@ -93,6 +132,10 @@ struct Message {
   Envelope envelope;
   Body body;
 
+  void describe(auto& fields) {
+    fields(1, "envelope", envelope);
+    fields.one_of("body", body);
+  }
   bool operator==(const Message&) const = default;
 };
 
@@ -103,6 +146,11 @@ struct SnapshotOffer {
   Envelope envelope;
   SnapshotMeta snapshot;
 
+  void describe(auto& fields) {
+    fields(1, "envelope", envelope);
+    fields(2, "last", snapshot.last);
+    fields(3, "configuration", snapshot.configuration);
+  }
   bool operator==(const SnapshotOffer&) const = default;
 };
 

@@ -8,6 +8,7 @@
 
 #include "core/base/buffer.h"
 #include "core/base/ids.h"
+#include "core/base/limits.h"
 #include "core/base/mutation.h"
 #include "core/base/strong.h"
 
@@ -25,6 +26,10 @@ struct Member {
   NodeId node;
   StoreId store;
 
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields(2, "store", store);
+  }
   auto operator<=>(const Member&) const = default;
   // False for "nobody".
   explicit operator bool() const { return bool(node); }
@@ -41,6 +46,10 @@ struct LogPosition {
   LogIndex index;
   Term term;
 
+  void describe(auto& fields) {
+    fields(1, "index", index);
+    fields(2, "term", term);
+  }
   bool operator==(const LogPosition&) const = default;
 };
 
@@ -57,6 +66,11 @@ struct Entry {
   Buffer payload;
 
   LogPosition position() const { return {index, term}; }
+  void describe(auto& fields) {
+    fields(1, "term", term);
+    fields.any_value(2, "kind", kind);
+    fields(3, "payload", payload, limits::kProposalBytesMax);
+  }
   bool operator==(const Entry&) const = default;
 };
 
@@ -83,6 +97,12 @@ struct Configuration {
   std::vector<Member> outgoing = {};
   std::vector<Member> target = {};
 
+  void describe(auto& fields) {
+    fields(1, "voters", voters, limits::kGroupMembersMax);
+    fields(2, "learners", learners, limits::kGroupMembersMax);
+    fields(3, "outgoing", outgoing, limits::kGroupMembersMax);
+    fields(4, "target", target, limits::kGroupMembersMax);
+  }
   bool operator==(const Configuration&) const = default;
 
   bool empty() const { return voters.empty(); }

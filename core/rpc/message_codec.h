@@ -26,4 +26,13 @@ Buffer serialize(const google::protobuf::MessageLite& message);
 // kInvalid if the bytes are not such a message.
 Result<void> parse(const Buffer& bytes, google::protobuf::MessageLite& message);
 
+// A struct of core/proto/messages.def.
+template <class Message>
+concept Described = requires(const Message& message) { to_wire(message); };
+
+Buffer serialize(const Described auto& message) { return Buffer::take(to_wire(message)); }
+Result<void> parse(const Buffer& bytes, Described auto& message) {
+  return from_wire(bytes.text(), message);
+}
+
 }  // namespace dogfs::rpc

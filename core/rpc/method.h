@@ -1,6 +1,6 @@
 #pragma once
 // Method: what can be asked of a node, by number. Numbers are part of the wire format: they are
-// never reused, and each area has a hundred. How a method's message looks is its area's .proto.
+// never reused, and each area has a hundred. The methods' messages are in core/proto.
 
 #include <cstdint>
 #include <span>

@@ -7,6 +7,7 @@
 #include "core/chunk/append_disks.h"
 #include "core/chunk/disks.h"
 #include "core/chunk/shard_move.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/chunk.pb.h"
 #include "nodes/chunk/repair_pace.h"
 #include "nodes/chunk/shard_verdicts.h"
@@ -126,11 +127,11 @@ Task<Result<rpc::Reply>> DiskBalancer::drain(rpc::Call call) {
   proto::DrainDiskReply reply;
   if (request.plan() || request.draining()) CO_TRY_VOID(plan(disk, reply));
   if (request.has_draining()) CO_TRY_VOID(co_await set_draining(disk, request.draining()));
-  reply.set_directory(disks.name(disk));
-  reply.set_draining(disks.draining(disk));
-  reply.set_shards(store->shard_count() + store->writer_count());
-  reply.set_logs(parts_.logs.names(disk).size());
-  reply.set_trouble(trouble_[disk]);
+  reply.directory = disks.name(disk);
+  reply.draining = disks.draining(disk);
+  reply.shards = store->shard_count() + store->writer_count();
+  reply.logs = parts_.logs.names(disk).size();
+  reply.trouble = trouble_[disk];
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 
@@ -155,15 +156,15 @@ Result<void> DiskBalancer::plan(size_t disk, proto::DrainDiskReply& reply) const
   for (size_t i = 0; i < disks.count(); ++i) {
     if (i != disk && takes_shards(i)) {
       free += chunk::free_on(disks.space(i), chunk::RoomUse::kRepair);
-      reply.add_targets(disks.name(i));
+      reply.targets.push_back(disks.name(i));
     } else if (!disks.failed(i)) {
       const uint64_t bytes = disks.store(i)->known_bytes();
       needed += bytes;
-      if (i == disk) reply.set_bytes(bytes);
+      if (i == disk) reply.bytes = bytes;
     }
   }
-  reply.set_bytes_per_second(parts_.pace.bytes_per_second());
-  if (reply.targets().empty())
+  reply.bytes_per_second = parts_.pace.bytes_per_second();
+  if (reply.targets.empty())
     return fail(Code::kPrecondition,
                 "this server has no other disk that takes the shards of {}; drain the whole server",
                 disks.name(disk));

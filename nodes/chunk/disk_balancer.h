@@ -13,15 +13,13 @@
 #include "core/base/error.h"
 #include "core/chunk/shard_file.h"
 #include "core/env/task.h"
+#include "core/proto/messages.h"
 #include "core/rpc/server.h"
 
 namespace dogfs::chunk {
 class AppendDisks;
 class Disks;
 }  // namespace dogfs::chunk
-namespace dogfs::proto {
-class DrainDiskReply;
-}
 
 namespace dogfs::nodes {
 

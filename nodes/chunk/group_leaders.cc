@@ -3,21 +3,22 @@
 #include <utility>
 
 #include "core/namespace/api/slots.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 #include "core/rpc/message_codec.h"
 #include "nodes/transport/relay/ways.h"
 
 namespace dogfs::nodes {
 
 void GroupLeaders::take(const proto::HeartbeatReply& reply) {
-  tenure_ = reply.tenure();
-  if (known() && !reply.has_leaders()) return;
-  digest_ = reply.leaders().digest();
+  tenure_ = reply.tenure;
+  if (known() && !reply.leaders) return;
+  const proto::LeaderTable table = reply.leaders.value_or(proto::LeaderTable());
+  digest_ = table.digest;
   leaders_ = {{kRootGroup, std::nullopt}};
-  for (const proto::GroupLeader& row : reply.leaders().groups()) {
-    if (row.group() >= metadata::kSlots) continue;
-    std::optional<Address>& leader = leaders_[GroupId(row.group())];
-    if (auto address = Address::parse(row.address())) leader = *std::move(address);
+  for (const proto::GroupLeader& row : table.groups) {
+    if (row.group.value >= metadata::kSlots) continue;
+    std::optional<Address>& leader = leaders_[row.group];
+    if (auto address = Address::parse(row.address)) leader = *std::move(address);
   }
 }
 
@@ -38,9 +39,9 @@ uint64_t GroupLeaders::end_of_group(BlockId block) const {
 }
 
 Task<Result<Buffer>> GroupLeaders::call(Address server, proto::ChunkCall request, Duration limit) {
-  request.set_node(node_.value);
-  request.set_store(store_.value);
-  request.set_tenure(tenure_);
+  request.node = node_;
+  request.store = store_;
+  request.tenure = tenure_;
   auto outcome = co_await ways_.call({.to = std::move(server),
                                       .method = rpc::Method::kChunkCall,
                                       .message = rpc::serialize(request),

@@ -13,11 +13,7 @@
 #include "core/base/time.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
-
-namespace dogfs::proto {
-class ChunkCall;
-class HeartbeatReply;
-}  // namespace dogfs::proto
+#include "core/proto/messages.h"
 
 namespace dogfs::nodes {
 

@@ -11,8 +11,8 @@
 #include "core/env/hold_up.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/server.h"
@@ -38,7 +38,7 @@ constexpr Duration kReportLimit = waits::kOperation;
 constexpr Duration kLeaderPageLimit =
     waits::kDiskAnswer;  // the pages of the next groups wait so long
 constexpr Duration kCountAgainEvery = 10min;
-constexpr int kBlocksToldMax = 64;
+constexpr size_t kBlocksToldMax = 64;
 constexpr size_t kReportPage = 1000;
 constexpr size_t kDeletesAtOnce = 16;  // they share the syncs of the directory
 constexpr size_t kDeletesWithoutRest = 64;
@@ -83,8 +83,8 @@ std::vector<Address> metadata_servers_in(const placement::ClusterMap& map) {
 }
 
 // `scrub`: null before there is one.
-template <class Request>
-Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request) {
+Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub,
+                      std::vector<proto::DiskReport>& reports) {
   for (const auto& status : co_await disks.status()) {
     const Space& space = status.space;
     proto::DiskReport report{
@@ -95,20 +95,19 @@ Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request)
         .shards = status.shards,
         .foreign_files = status.foreign_files,
         .unmounted = status.unmounted,
-        .draining = disks.draining(static_cast<size_t>(request.disks_size())),
+        .draining = disks.draining(reports.size()),
         .no_room = status.no_room};
     if (scrub != nullptr) {
-      const auto& progress = scrub->progress(static_cast<size_t>(request.disks_size()));
+      const auto& progress = scrub->progress(reports.size());
       report.scrub_passes = progress.passes;
       report.scrubbed = progress.checked;
       report.doubted = progress.doubted;
       report.logs_scrubbed = progress.logs;
     }
-    proto::encode(report, *request.add_disks());
+    reports.push_back(std::move(report));
   }
   if (scrub != nullptr && !disks.missing().empty())
-    proto::encode({.name = "(not given)", .failure = disks.missing(), .unmounted = true},
-                  *request.add_disks());
+    reports.push_back({.name = "(not given)", .failure = disks.missing(), .unmounted = true});
 }
 
 }  // namespace
@@ -116,27 +115,23 @@ Task<> describe_disks(chunk::Disks& disks, const Scrub* scrub, Request& request)
 Task<Result<Registered>> register_node(Env& env, MetadataCalls& metadata, chunk::Disks& disks,
                                        Registration registration) {
   proto::RegisterRequest request;
-  request.set_node(registration.node.value);
-  request.set_kind(static_cast<uint32_t>(placement::NodeKind::kChunk));
-  request.set_name(registration.name);
-  request.set_store(registration.store.value);
-  request.set_address(registration.address.to_string());
-  request.set_zone(registration.zone);
-  request.set_newest_version(registration.newest_version);
-  request.set_replace_lost(registration.replace_lost);
-  for (const auto& start : registration.starts) proto::encode(start, *request.add_starts());
-  co_await describe_disks(disks, nullptr, request);
+  request.node = registration.node;
+  request.kind = placement::NodeKind::kChunk;
+  request.name = registration.name;
+  request.store = registration.store;
+  request.address = registration.address.to_string();
+  request.zone = registration.zone;
+  request.newest_version = registration.newest_version;
+  request.replace_lost = registration.replace_lost;
+  request.starts = registration.starts;
+  co_await describe_disks(disks, nullptr, request.disks);
   Complaint complaint(env);
   for (Duration limit = kRegisterLimit;;) {
     auto answer = co_await metadata.ask(rpc::Method::kRegisterNode, rpc::serialize(request), limit);
     if (answer) {
       proto::RegisterReply reply;
       CO_TRY_VOID(rpc::parse(answer->body, reply));
-      Registered registered{
-          .node = NodeId(reply.node()), .restored = {}, .trust_stamp = reply.trust_stamp()};
-      for (const auto& start : reply.restored())
-        registered.restored.push_back(proto::decode(start));
-      co_return registered;
+      co_return Registered{reply.node, std::move(reply.restored), reply.trust_stamp};
     }
     if (final(answer.error().code)) co_return fail(std::move(answer).error());
     // A registration takes several commits in a row, and the voters may be far apart.
@@ -172,15 +167,15 @@ void Heartbeat::register_with(rpc::Server& server) {
   server_ = &server;
   LinkProbes::register_with(server);
   transfer_probes_.register_with(server);
-  server.handle_directly(rpc::Method::kChunkStatus,
-                         [this](const rpc::Call&, rpc::Responder respond) {
-                           proto::ChunkStatusReply reply;
-                           reply.set_store(registration_.store.value);
-                           reply.set_doubts(parts_.verdicts.unsettled());
-                           reply.set_report_due(report_due() || changes_told_ < changes_ ||
-                                                parts_.disks.failures() > failed_disks_);
-                           respond(rpc::Reply{rpc::serialize(reply), {}});
-                         });
+  server.handle_directly(
+      rpc::Method::kChunkStatus, [this](const rpc::Call&, rpc::Responder respond) {
+        proto::ChunkStatusReply reply;
+        reply.store = registration_.store;
+        reply.doubts = parts_.verdicts.unsettled();
+        reply.report_due =
+            report_due() || changes_told_ < changes_ || parts_.disks.failures() > failed_disks_;
+        respond(rpc::Reply{rpc::serialize(reply), {}});
+      });
 }
 
 Task<Result<void>> Heartbeat::run() {
@@ -253,21 +248,21 @@ Task<> Heartbeat::count_again() {
 
 Task<Result<void>> Heartbeat::beat() {
   proto::HeartbeatRequest request;
-  request.set_node(registration_.node.value);
-  request.set_store(registration_.store.value);
-  request.set_map_version(map_.version().value);
-  co_await describe_disks(parts_.disks, &parts_.scrub, request);
+  request.node = registration_.node;
+  request.store = registration_.store;
+  request.map_version = map_.version();
+  co_await describe_disks(parts_.disks, &parts_.scrub, request.disks);
   tell_latencies(request);
-  proto::encode(parts_.rewriter.moved(), *request.mutable_compacted());
-  request.set_wall_seconds(proto::wall_seconds(env_.wall_now()));
-  request.set_repair_bytes_per_second(parts_.rebuilder.pace().bytes_per_second());
-  request.set_serves_clients(parts_.clients.recent());
-  request.set_overloaded(server_ != nullptr && server_->is_overloaded());
-  request.set_doubts(parts_.verdicts.unsettled());
+  request.compacted = parts_.rewriter.moved();
+  request.wall_seconds = proto::wall_seconds(env_.wall_now());
+  request.repair_bytes_per_second = parts_.rebuilder.pace().bytes_per_second();
+  request.serves_clients = parts_.clients.recent();
+  request.overloaded = server_ != nullptr && server_->is_overloaded();
+  request.doubts = parts_.verdicts.unsettled();
   if (parts_.disks.failures() > std::exchange(failed_disks_, parts_.disks.failures()))
     report_soon();
-  request.set_report_due(report_due());
-  request.set_leaders_digest(leaders_.digest());
+  request.report_due = report_due();
+  request.leaders_digest = leaders_.digest();
   if (untold_ || changes_told_ < changes_ || !pulses_.can_replace(request))
     co_return co_await send(std::move(request));
   if (!pulses_.due()) co_return Result<void>();
@@ -282,14 +277,10 @@ Task<Result<void>> Heartbeat::send(proto::HeartbeatRequest request) {
   const Told told = tell_work([this](BlockId) { return !leaders_.known(); }, request);
   const uint64_t changes = changes_;
   const std::optional<Sums> sums = std::exchange(untold_, std::nullopt);
-  if (sums) {
-    request.mutable_reported()->set_missing(sums->missing);
-    request.mutable_reported()->set_unknown(sums->unknown);
-  }
+  if (sums) request.reported = {.missing = sums->missing, .unknown = sums->unknown};
   if (const auto leader = parts_.metadata.leader())
-    request.set_leader_round_trip_us(
-        proto::microseconds_of(parts_.rpc.estimate(*leader).round_trip));
-  witness_.tell(*request.mutable_furthest());
+    request.leader_round_trip_us = proto::microseconds_of(parts_.rpc.estimate(*leader).round_trip);
+  request.furthest = witness_.furthest();
   const Instant begun = env_.now();
   // While the leader is sought, a repair may bring a shard that a verdict calls lost.
   auto answer = co_await parts_.metadata.ask(
@@ -309,61 +300,58 @@ Task<Result<void>> Heartbeat::send(proto::HeartbeatRequest request) {
   pulses_.answered(request, reply);
   take_slow_disks(reply);
   transfer_probes_.take(reply);
-  if (reply.tenure() == 0) take_work(told, reply);
+  if (reply.tenure == 0) take_work(told, reply);
   co_return take(reply);
 }
 
 void Heartbeat::tell_latencies(proto::HeartbeatRequest& request) const {
-  request.set_round_trip_us(proto::microseconds_of(link_probes_.round_trip()));
+  request.round_trip_us = proto::microseconds_of(link_probes_.round_trip());
   transfer_probes_.tell(request);
   for (size_t i = 0; i < parts_.disks.count(); ++i) {
-    proto::DiskStatus& disk = *request.mutable_disks(static_cast<int>(i));
-    disk.set_latency_us(proto::microseconds_of(disk_probes_.latency(i)));
-    disk.set_rotational(parts_.disks.rotational(i));
-    disk.set_slow(parts_.disks.slow(i));
+    proto::DiskReport& disk = request.disks[i];
+    disk.latency_us = proto::microseconds_of(disk_probes_.latency(i));
+    disk.rotational = parts_.disks.rotational(i);
+    disk.slow = parts_.disks.slow(i);
   }
 }
 
 void Heartbeat::take_slow_disks(const proto::HeartbeatReply& reply) {
-  if (reply.cluster_version() < metadata::kSlowServersVersion) return;
+  if (reply.cluster_version < metadata::kSlowServersVersion) return;
   for (uint32_t i = 0; i < parts_.disks.count(); ++i)
-    parts_.disks.set_slow(i, std::ranges::count(reply.slow_disks(), i) > 0);
-  disk_probes_.look(reply.probe_disks());
+    parts_.disks.set_slow(i, std::ranges::count(reply.slow_disks, i) > 0);
+  disk_probes_.look(reply.probe_disks);
 }
 
 // The blocks that were stored last: they may be younger than the place in the log that is known.
 void Heartbeat::name_latest_blocks(proto::HeartbeatRequest& request) const {
-  for (const BlockId block : parts_.uploads.latest_blocks()) request.add_latest_blocks(block.value);
+  const auto& uploaded = parts_.uploads.latest_blocks();
+  request.latest_blocks.assign(uploaded.begin(), uploaded.end());
   for (size_t disk = 0; disk < parts_.disks.count(); ++disk)
     for (const chunk::ShardName& log : parts_.logs.names(disk))
-      if (request.latest_blocks_size() < kBlocksToldMax) request.add_latest_blocks(log.block.value);
+      if (request.latest_blocks.size() < kBlocksToldMax) request.latest_blocks.push_back(log.block);
 }
 
 Heartbeat::Told Heartbeat::tell_work(const std::function<bool(BlockId)>& wanted,
                                      proto::HeartbeatRequest& request) {
-  request.set_life(life_);
-  request.set_number(++requests_);
+  request.life = life_;
+  request.number = ++requests_;
   std::map<GroupId, size_t> named;
   for (const chunk::ShardName& name : deleted_) {
     if (!wanted(name.block)) continue;
     if (++named[leaders_.group_of(name.block)] > limits::kDeletionsPerHeartbeatMax) continue;
-    auto& row = *request.add_deleted();
-    row.set_block(name.block.value);
-    row.set_shard(name.shard);
-    row.set_generation(name.generation.value);
+    request.deleted.push_back({name.block, name.shard, name.generation});
   }
   Told told{.verdicts = parts_.verdicts.pending(wanted),
             .unsalvageable = parts_.rebuilder.unsalvageable()};
   std::erase_if(told.unsalvageable, std::not_fn(wanted));
-  for (const auto& [number, verdict] : told.verdicts)
-    proto::encode(verdict, *request.add_verdicts());
-  for (const BlockId block : told.unsalvageable) request.add_unsalvageable(block.value);
-  for (const uint64_t task : parts_.rewriter.unfinished()) request.add_rewrites(task);
+  for (const auto& [number, verdict] : told.verdicts) request.verdicts.push_back(verdict);
+  request.unsalvageable = told.unsalvageable;
+  for (const uint64_t task : parts_.rewriter.unfinished()) request.rewrites.push_back(task);
   // A server with a hung disk must not keep its tasks.
   if (!has_slow_disk(parts_.disks))
     for (const auto& blocks : {parts_.rebuilder.unfinished(), parts_.worker.unfinished()})
-      for (const BlockId block : blocks) request.add_working_on(block.value);
-  request.set_repair_trouble(parts_.rebuilder.trouble());
+      for (const BlockId block : blocks) request.working_on.push_back(block);
+  request.repair_trouble = parts_.rebuilder.trouble();
   name_latest_blocks(request);
   return told;
 }
@@ -371,16 +359,16 @@ Heartbeat::Told Heartbeat::tell_work(const std::function<bool(BlockId)>& wanted,
 void Heartbeat::take_work(const Told& told, const proto::HeartbeatReply& reply) {
   parts_.rebuilder.reported(told.unsalvageable);
   take_orders(reply);
-  for (const auto& task : reply.append_tasks())
-    if (auto decoded = proto::decode(task)) parts_.worker.add(*decoded);
-  for (const std::string& task : reply.rewrite_tasks())
+  for (const auto& task : reply.append_tasks)
+    if (proto::is_valid(task)) parts_.worker.add(task);
+  for (const std::string& task : reply.rewrite_tasks)
     if (auto decoded = proto::decode_rewrite_task(task)) parts_.rewriter.add(*std::move(decoded));
-  for (const auto& task : reply.repair_tasks())
-    if (auto decoded = proto::decode(task)) parts_.rebuilder.add(std::move(*decoded));
+  for (const auto& task : reply.repair_tasks)
+    if (proto::is_valid(task)) parts_.rebuilder.add(task);
   std::vector<uint64_t> recorded;
   uint32_t index = 0;
   for (const auto& [number, verdict] : told.verdicts) {
-    if (index < reply.verdicts_recorded() || std::ranges::count(reply.verdicts_taken(), index) > 0)
+    if (index < reply.verdicts_recorded || std::ranges::count(reply.verdicts_taken, index) > 0)
       recorded.push_back(number);
     ++index;
   }
@@ -389,19 +377,17 @@ void Heartbeat::take_work(const Told& told, const proto::HeartbeatReply& reply) 
 
 // Each group has a limit of its own, so a group that confirms nothing holds up no other.
 void Heartbeat::take_orders(const proto::HeartbeatReply& reply) {
-  for (const auto& shard : reply.confirmed())
-    deleted_.erase({BlockId(shard.block()), shard.shard(), Generation(shard.generation())});
-  if (reply.orders().empty()) return;
+  for (const auto& shard : reply.confirmed)
+    deleted_.erase({shard.block, shard.index, shard.generation});
+  if (reply.orders.empty()) return;
   std::map<GroupId, size_t> open;
   for (const auto& [name, until] : ordered_) ++open[leaders_.group_of(name.block)];
   for (const chunk::ShardName& name : deleted_) ++open[leaders_.group_of(name.block)];
-  for (const auto& order : reply.orders()) {
-    const chunk::ShardName name{BlockId(order.block()), order.shard(),
-                                Generation(order.generation())};
+  for (const auto& order : reply.orders) {
+    const chunk::ShardName name{order.block, order.shard, order.generation};
     size_t& count = open[leaders_.group_of(name.block)];
     if (count >= limits::kDeletionsPerHeartbeatMax || deleted_.contains(name)) continue;
-    if (ordered_.insert_or_assign(name, PlacementVersion(order.placement_version())).second)
-      ++count;
+    if (ordered_.insert_or_assign(name, order.placement_version).second) ++count;
     orders_came_.set();
   }
 }
@@ -420,34 +406,35 @@ Task<Result<WorkStreams::Outcome>> Heartbeat::exchange_work(Address server) {
     const Address* leader = leaders_.leader_of(block);
     return leader != nullptr && *leader == server;
   };
-  proto::ChunkCall call;
-  const Told told = tell_work(is_led_there, *call.mutable_work());
-  call.mutable_work()->set_report_due(report_due());
+  proto::HeartbeatRequest work;
+  const Told told = tell_work(is_led_there, work);
+  work.report_due = report_due();
+  proto::ChunkCall call{.call = std::move(work)};
   CO_TRY(answer, co_await leaders_.call(server, std::move(call), 4 * kInterval));
   proto::HeartbeatReply reply;
   CO_TRY_VOID(rpc::parse(answer, reply));
   take_work(told, reply);
-  if (reply.report_wanted()) report_wanted_.set();
-  co_return WorkStreams::Outcome{.more_work = reply.more_work(),
-                                 .gave_repairs = !reply.repair_tasks().empty()};
+  if (reply.report_wanted) report_wanted_.set();
+  co_return WorkStreams::Outcome{.more_work = reply.more_work,
+                                 .gave_repairs = !reply.repair_tasks.empty()};
 }
 
 Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
   leaders_.take(reply);
-  for (const std::string& caller : reply.callers())
+  for (const std::string& caller : reply.callers)
     if (const auto address = Address::parse(caller)) streams_.want(*address);
-  if (reply.cluster_version() >= metadata::kPlacementsVersion) parts_.disks.use_newest_format();
+  if (reply.cluster_version >= metadata::kPlacementsVersion) parts_.disks.use_newest_format();
   // Mutant M4302: shards move into subdirectories while an older build may still return.
-  if (reply.cluster_version() >= metadata::kAgingVersion || MUTANT("M4302"))
+  if (reply.cluster_version >= metadata::kAgingVersion || MUTANT("M4302"))
     parts_.disks.use_batches();
-  if (reply.has_applied()) witness_.see(reply.applied());
-  parts_.trust.heard(reply.trust_stamp());
-  if (reply.report_wanted()) report_wanted_.set();
-  if (!reply.has_map()) return {};
-  TRY(changes, proto::decode(reply.map()));
-  const bool of_members =
-      std::ranges::count(changes.nodes, placement::NodeKind::kMetadata, &placement::Node::kind) > 0;
-  map_.merge(std::move(changes));
+  if (reply.applied) witness_.see(*reply.applied);
+  parts_.trust.heard(reply.trust_stamp);
+  if (reply.report_wanted) report_wanted_.set();
+  if (!reply.map) return {};
+  TRY_VOID(proto::validate(*reply.map));
+  const bool of_members = std::ranges::count(reply.map->nodes, placement::NodeKind::kMetadata,
+                                             &placement::Node::kind) > 0;
+  map_.merge(*reply.map);
   if (of_members)
     parts_.metadata.members()->learn(parts_.disks.identity().cluster, metadata_servers_in(map_),
                                      parts_.metadata.leader());
@@ -549,10 +536,9 @@ Task<Result<Buffer>> Heartbeat::send_page(proto::ShardReportRequest page) {
                                                 [this] { return leaders_.known(); }));
     co_return std::move(answer.body);
   }
-  const Address* leader = leaders_.leader_of(BlockId(page.after() + 1));
+  const Address* leader = leaders_.leader_of(page.after.next());
   if (leader == nullptr) co_return fail(Code::kUnavailable, "the metadata group has no leader");
-  proto::ChunkCall call;
-  *call.mutable_page() = std::move(page);
+  proto::ChunkCall call{.call = std::move(page)};
   co_return co_await leaders_.call(*leader, std::move(call), kLeaderPageLimit);
 }
 
@@ -561,10 +547,10 @@ Task<Result<Buffer>> Heartbeat::send_page(proto::ShardReportRequest page) {
 Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
   co_await parts_.verdicts.wait_for_room();
   proto::ShardReportRequest page;
-  page.set_node(registration_.node.value);
-  page.set_store(registration_.store.value);
-  page.set_report(reports_);
-  page.set_after(after.block.value);
+  page.node = registration_.node;
+  page.store = registration_.store;
+  page.report = reports_;
+  page.after = after.block;
   auto shards = co_await parts_.disks.list(after, kReportPage);
   if (!shards.empty() && MUTANT("M118")) shards.back().facts = fail(Code::kIo, "it is left out");
   for (size_t disk = 0; disk < parts_.disks.count(); ++disk)
@@ -572,31 +558,30 @@ Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
   for (const auto& [name, facts] : shards) {
     after = name;
     if (!facts) continue;
-    auto& row = *page.add_shards();
-    row.set_block(name.block.value);
-    row.set_shard(name.shard);
-    row.set_generation(name.generation.value);
-    row.set_length(facts->shard_length);
-    row.set_block_length(facts->block_length);
-    row.set_checksum(facts->checksum);
-    row.set_placement_version(facts->placement.value);
+    auto& row = page.shards.emplace_back();
+    row.block = name.block;
+    row.shard = name.shard;
+    row.generation = name.generation;
+    row.length = facts->shard_length;
+    row.block_length = facts->block_length;
+    row.checksum = facts->checksum;
+    row.placement_version = facts->placement;
   }
   last = shards.size() < kReportPage;
-  page.set_last(last);
-  page.set_upto(after.block.value);
+  page.last = last;
+  page.upto = after.block;
   CO_TRY(answer, co_await send_page(std::move(page)));
   proto::ShardReportReply reply;
   CO_TRY_VOID(rpc::parse(answer, reply));
-  sums_.missing += reply.missing();
-  sums_.unknown += reply.unknown();
-  for (const auto& doubtful : reply.doubtful()) {
-    const chunk::ShardName name{BlockId(doubtful.block()), doubtful.shard(),
-                                Generation(doubtful.generation())};
+  sums_.missing += reply.missing;
+  sums_.unknown += reply.unknown;
+  for (const auto& doubtful : reply.doubtful) {
+    const chunk::ShardName name{doubtful.block, doubtful.index, doubtful.generation};
     // The leader names every append log that should be here.
     if (!parts_.logs.contains(name)) parts_.verdicts.doubt(name);
   }
-  if (reply.checked() == 0) co_return Result<void>();
-  after = behind_block(reply.checked());
+  if (!reply.checked) co_return Result<void>();
+  after = behind_block(reply.checked.value);
   last = false;
   co_return Result<void>();
 }

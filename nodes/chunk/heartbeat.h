@@ -24,6 +24,7 @@
 #include "core/env/event.h"
 #include "core/env/network.h"
 #include "core/placement/cluster_map.h"
+#include "core/proto/messages.h"
 #include "nodes/chunk/appends/log_witness.h"
 #include "nodes/chunk/group_leaders.h"
 #include "nodes/chunk/latency/disk_probes.h"
@@ -44,12 +45,6 @@ namespace dogfs::rpc {
 class Client;
 class Server;
 }  // namespace dogfs::rpc
-namespace dogfs::proto {
-class DiskStatus;
-class HeartbeatReply;
-class HeartbeatRequest;
-class ShardReportRequest;
-}  // namespace dogfs::proto
 
 namespace dogfs::nodes {
 

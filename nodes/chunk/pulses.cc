@@ -7,8 +7,8 @@
 #include "core/base/digest.h"
 #include "core/placement/outliers.h"
 #include "core/placement/reserve.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/waits.h"
 #include "nodes/chunk/group_leaders.h"
@@ -29,16 +29,16 @@ uint64_t is_long(uint32_t latency_us) {
 // Of everything but used space that the leader acts on, or that decides the cluster's health.
 uint64_t digest_of_condition(const proto::HeartbeatRequest& heartbeat) {
   Digest digest;
-  digest.add(uint64_t{heartbeat.doubts() > 0}).add(uint64_t{heartbeat.report_due()});
-  digest.add(is_long(heartbeat.round_trip_us())).add(is_long(heartbeat.transfer_us()));
-  for (const proto::DiskStatus& disk : heartbeat.disks())
-    digest.add(std::string_view(disk.failure()))
-        .add(std::string_view(disk.no_room()))
-        .add(disk.capacity_bytes())
-        .add(disk.foreign_files())
-        .add(is_long(disk.latency_us()))
-        .add(uint64_t{disk.slow()})
-        .add(disk.draining() ? disk.shards() + 1 : 0);
+  digest.add(uint64_t{heartbeat.doubts > 0}).add(uint64_t{heartbeat.report_due});
+  digest.add(is_long(heartbeat.round_trip_us)).add(is_long(heartbeat.transfer_us));
+  for (const proto::DiskReport& disk : heartbeat.disks)
+    digest.add(std::string_view(disk.failure))
+        .add(std::string_view(disk.no_room))
+        .add(disk.capacity_bytes)
+        .add(disk.foreign_files)
+        .add(is_long(disk.latency_us))
+        .add(uint64_t{disk.slow})
+        .add(disk.draining ? disk.shards + 1 : 0);
   return digest.value();
 }
 
@@ -47,8 +47,8 @@ uint64_t digest_of_condition(const proto::HeartbeatRequest& heartbeat) {
 void Pulses::answered(const proto::HeartbeatRequest& heartbeat,
                       const proto::HeartbeatReply& reply) {
   gatherer_.reset();
-  if (reply.gatherer().empty()) return;
-  if (auto address = Address::parse(reply.gatherer())) gatherer_ = *std::move(address);
+  if (reply.gatherer.empty()) return;
+  if (auto address = Address::parse(reply.gatherer)) gatherer_ = *std::move(address);
   last_sign_ = last_heartbeat_ = round_begun_;
   told_digest_ = digest_of_condition(heartbeat);
   told_used_bytes_ = proto::disk_totals(heartbeat).used_bytes;
@@ -59,7 +59,7 @@ bool Pulses::can_replace(const proto::HeartbeatRequest& heartbeat) const {
   const auto [capacity, used] = proto::disk_totals(heartbeat);
   // Placement weighs free space, and balancing compares shares of the capacity.
   const uint64_t taken = used + placement::kept_from(placement::RoomUse::kNewData, capacity,
-                                                     static_cast<uint32_t>(heartbeat.disks_size()));
+                                                     static_cast<uint32_t>(heartbeat.disks.size()));
   const uint64_t change_max = std::min((capacity - std::min(taken, capacity)) / 16, capacity / 256);
   return env_.now() - last_heartbeat_ < kHeartbeatAtLeastEvery &&
          std::max(used, told_used_bytes_) - std::min(used, told_used_bytes_) <= change_max &&
@@ -69,10 +69,8 @@ bool Pulses::can_replace(const proto::HeartbeatRequest& heartbeat) const {
 bool Pulses::due() const { return round_begun_ - last_sign_ >= interval_ - kPulseEarlyMax; }
 
 Task<Result<proto::HeartbeatReply>> Pulses::send(proto::HeartbeatRequest heartbeat) {
-  proto::ChunkCall call;
-  call.mutable_pulse()->set_map_version(heartbeat.map_version());
-  call.mutable_pulse()->set_leaders_digest(heartbeat.leaders_digest());
-  call.mutable_pulse()->set_serves_clients(heartbeat.serves_clients());
+  proto::ChunkCall call{.call = proto::Pulse{heartbeat.map_version, heartbeat.leaders_digest,
+                                             heartbeat.serves_clients}};
   last_sign_ = round_begun_;
   const auto answer = co_await leaders_.call(*gatherer_, std::move(call), kPulseLimit);
   proto::HeartbeatReply reply;

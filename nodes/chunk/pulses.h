@@ -13,11 +13,7 @@
 #include "core/env/env.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
-
-namespace dogfs::proto {
-class HeartbeatReply;
-class HeartbeatRequest;
-}  // namespace dogfs::proto
+#include "core/proto/messages.h"
 
 namespace dogfs::nodes {
 

@@ -7,8 +7,8 @@
 #include "core/env/env.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/path.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/cluster_codec.h"
-#include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
@@ -50,40 +50,41 @@ metadata::LocateQuery where_is(std::string path, std::optional<metadata::FileHan
 }
 
 bool votes(const proto::MetadataStatusReply& reply) {
-  return std::ranges::any_of(reply.members(), [&](const proto::MemberStatus& member) {
-    return member.node() == reply.node() && member.store() == reply.store() && member.voter();
+  return std::ranges::any_of(reply.members, [&](const proto::MemberStatus& member) {
+    return member.node == reply.node && member.store == reply.store && member.voter;
   });
 }
 
 Result<MetadataServerStatus> read_status(const Buffer& message) {
   proto::MetadataStatusReply reply;
   TRY_VOID(rpc::parse(message, reply));
-  MetadataServerStatus status{.node = NodeId(reply.node()),
-                              .role = reply.role(),
-                              .term = Term(reply.term()),
-                              .leader = NodeId(reply.leader().leader()),
-                              .commit = LogIndex(reply.commit()),
-                              .applied = LogIndex(reply.applied()),
-                              .last = LogIndex(reply.last()),
-                              .snapshot = LogIndex(reply.snapshot()),
-                              .cluster = ClusterId(reply.cluster()),
+  MetadataServerStatus status{.node = reply.node,
+                              .role = reply.role,
+                              .term = reply.term,
+                              .leader = reply.leader ? reply.leader->node : NodeId(),
+                              .commit = reply.commit,
+                              .applied = reply.applied,
+                              .last = reply.last,
+                              .snapshot = reply.snapshot,
+                              .cluster = reply.cluster,
                               .voter = votes(reply)};
   proto::FreeingReport freeing;
-  for (const auto& server : reply.disks()) {
-    freeing.add(proto::decode(server.freeing()));
-    status.compacted_blocks += server.compacted().blocks();
-    status.compacted_bytes += server.compacted().bytes();
-    for (const auto& disk : server.disks())
-      if (disk.failed())
-        status.failed_disks.push_back({NodeId(server.node()), disk.name(), disk.failure()});
+  for (const auto& server : reply.disks) {
+    freeing.add(server.freeing);
+    status.compacted_blocks += server.compacted.blocks;
+    status.compacted_bytes += server.compacted.bytes;
+    for (const auto& disk : server.disks)
+      if (!disk.failure.empty())
+        status.failed_disks.push_back({server.node, disk.name, disk.failure});
   }
   status.waiting_bytes = freeing.waiting_bytes;
   status.ordered_bytes = freeing.ordered_bytes;
   status.next_ordered_seconds = freeing.next_seconds;
   status.last_ordered_seconds = freeing.last_seconds;
-  if (reply.repair().surveyed()) status.blocks_to_repair = reply.repair().blocks();
-  status.blocks_under_repair = reply.repair().under_way();
-  status.blocks_repaired = reply.repair().repaired();
+  if (!reply.repair) return status;
+  if (reply.repair->surveyed) status.blocks_to_repair = reply.repair->blocks;
+  status.blocks_under_repair = reply.repair->under_way;
+  status.blocks_repaired = reply.repair->repaired;
   return status;
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/chunk.pb.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
@@ -19,33 +20,21 @@ constexpr Duration kChangeLimit = waits::kOperation;
 constexpr Duration kElectionLimit = waits::kOperation;  // most take one or two
 constexpr Duration kLookEvery = 200ms;
 
-GroupMember member_of(const proto::MemberStatus& row) {
-  return {.node = NodeId(row.node()),
-          .store = StoreId(row.store()),
-          .name = row.name(),
-          .address = row.address(),
-          .part = row.part(),
-          .progress = row.progress(),
-          .match = LogIndex(row.match()),
-          .heard = row.heard(),
-          .snapshot_sent = row.snapshot_sent(),
-          .snapshot_bytes = row.snapshot_bytes(),
-          .short_of_space = row.short_of_space(),
-          .memory_bytes = row.memory_bytes(),
-          .memory_limit_bytes = row.memory_limit_bytes(),
-          .memory_needed_bytes = row.memory_needed_bytes(),
-          .overloaded = row.overloaded()};
+// A voter that is not in the cluster map yet has no name.
+void name_voters(std::vector<GroupSummary>& groups) {
+  for (GroupSummary& group : groups)
+    for (proto::GroupVoter& voter : group.voters)
+      if (voter.name.empty()) voter.name = fmt::format("meta-{}", voter.node);
 }
 
 KeyCensus key_census_in(const proto::MetadataStatusReply& reply) {
   KeyCensus census;
-  if (!reply.key_holders().empty()) census.needed = reply.key_holders(0).needed();
-  for (const auto& member : reply.members()) {
-    KeyHolder holder{
-        .node = NodeId(member.node()), .name = member.name(), .address = member.address()};
-    for (const auto& row : reply.key_holders())
-      if (row.node() == member.node()) holder.read(row);
-    holder.earlier_release = member.node() == reply.node() && !holder.answers;
+  if (!reply.key_holders.empty()) census.needed = reply.key_holders.front().needed;
+  for (const auto& member : reply.members) {
+    KeyHolder holder{.node = member.node, .name = member.name, .address = member.address};
+    for (const auto& row : reply.key_holders)
+      if (row.node == member.node) holder.read(row);
+    holder.earlier_release = member.node == reply.node && !holder.answers;
     if (census.find(holder.node) == nullptr) census.holders.push_back(std::move(holder));
   }
   return census;
@@ -128,25 +117,26 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
   proto::MetadataStatusReply reply;
   CO_TRY_VOID(rpc::parse(answer.message, reply));
   calls_.members()->note_use();
-  leader = Address::parse(reply.leader().address()).value_or(Address());
-  if (reply.role() != "leader")
-    co_return fail(Code::kNotLeader, "{} is {} in term {}", address.to_string(), reply.role(),
-                   reply.term());
-  GroupView view{.leader = NodeId(reply.node()),
-                 .term = Term(reply.term()),
-                 .commit = LogIndex(reply.commit()),
-                 .last = LogIndex(reply.last()),
-                 .snapshot = LogIndex(reply.snapshot()),
-                 .joint = reply.joint(),
-                 .cluster = ClusterId(reply.cluster()),
-                 .security = static_cast<trust::Mode>(reply.security())};
-  for (const auto& row : reply.members()) view.members.push_back(member_of(row));
-  for (const auto& server : reply.disks()) view.disks.push_back(proto::decode(server));
-  for (const auto& row : reply.groups()) view.groups.push_back(GroupSummary::of(row));
-  view.repair = proto::decode(reply.repair());
-  view.master_keys = key_census_in(reply);
-  view.cut_off_gateways.assign(reply.cut_off_gateways().begin(), reply.cut_off_gateways().end());
-  co_return view;
+  leader = Address::parse(reply.leader ? reply.leader->address : "").value_or(Address());
+  if (reply.role != "leader")
+    co_return fail(Code::kNotLeader, "{} is {} in term {}", address.to_string(), reply.role,
+                   reply.term);
+  name_voters(reply.groups);
+  KeyCensus master_keys = key_census_in(reply);
+  co_return GroupView{.leader = reply.node,
+                      .term = reply.term,
+                      .commit = reply.commit,
+                      .last = reply.last,
+                      .snapshot = reply.snapshot,
+                      .joint = reply.joint,
+                      .cluster = reply.cluster,
+                      .security = reply.security,
+                      .members = std::move(reply.members),
+                      .disks = std::move(reply.disks),
+                      .repair = reply.repair.value_or(proto::RepairReport()),
+                      .groups = std::move(reply.groups),
+                      .master_keys = std::move(master_keys),
+                      .cut_off_gateways = std::move(reply.cut_off_gateways)};
 }
 
 Task<Result<GroupView>> GroupAdmin::view() {
@@ -198,10 +188,8 @@ Task<Result<GroupMember>> GroupAdmin::server_at(Address address) {
                    address.to_string());
   if (!answer) co_return fail(std::move(answer).error());
   const proto::MetadataStatusReply& reply = answer->message;
-  GroupMember member{.node = NodeId(reply.node()),
-                     .store = StoreId(reply.store()),
-                     .name = reply.name(),
-                     .address = address.to_string()};
+  GroupMember member{
+      .node = reply.node, .store = reply.store, .name = reply.name, .address = address.to_string()};
   if (member.name.empty()) member.name = fmt::format("meta-{}", member.node);
   co_return member;
 }
@@ -268,31 +256,14 @@ Task<Result<std::vector<std::string>>> GroupAdmin::found(std::string policy, Clu
 }
 
 Task<Result<GroupsView>> GroupAdmin::change_groups(GroupsChange change) {
-  proto::ChangeGroupsRequest request;
-  request.set_action(static_cast<proto::ChangeGroupsRequest::Action>(change.action));
-  request.set_dry_run(change.dry_run);
-  if (change.group) request.set_group(change.group->value);
-  request.set_at(change.at);
-  request.set_into(change.into);
-  for (std::string& server : change.servers) request.add_servers(std::move(server));
   // A split needs an election and several surveys.
   const Duration limit =
       change.action == GroupsChange::Action::kSplit ? waits::kProcedure : kChangeLimit;
-  CO_TRY(answer, co_await calls_.ask(rpc::Method::kChangeGroups, rpc::serialize(request), limit));
+  CO_TRY(answer, co_await calls_.ask(rpc::Method::kChangeGroups, rpc::serialize(change), limit));
   proto::ChangeGroupsReply reply;
   CO_TRY_VOID(rpc::parse(answer.body, reply));
-  GroupsView view{.plan = {reply.plan().begin(), reply.plan().end()},
-                  .groups = {},
-                  .automatic = reply.automatic(),
-                  .at = reply.at()};
-  for (const auto& row : reply.groups()) view.groups.push_back(GroupSummary::of(row));
-  co_return view;
-}
-
-uint64_t ServersView::shards() const {
-  uint64_t sum = 0;
-  for (const Server& server : servers) sum += server.shards;
-  return sum;
+  name_voters(reply.groups);
+  co_return reply;
 }
 
 Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> servers,
@@ -305,29 +276,7 @@ Task<Result<ServersView>> GroupAdmin::change_servers(std::vector<std::string> se
          co_await calls_.ask(rpc::Method::kChangeServers, rpc::serialize(request), kServersLimit));
   proto::ChangeServersReply reply;
   CO_TRY_VOID(rpc::parse(answer.body, reply));
-  ServersView view{.servers = {},
-                   .unreadable = reply.unreadable(),
-                   .at_risk = reply.at_risk(),
-                   .without_place = reply.without_place(),
-                   .writable = reply.writable(),
-                   .targets = {reply.targets().begin(), reply.targets().end()},
-                   .bytes_per_second = reply.bytes_per_second(),
-                   .obstacle = reply.obstacle(),
-                   .exposed = reply.exposed(),
-                   .lost = reply.lost(),
-                   .unchecked = {reply.unchecked().begin(), reply.unchecked().end()}};
-  for (const auto& row : reply.servers())
-    view.servers.push_back({.node = NodeId(row.node()),
-                            .name = row.name(),
-                            .state = static_cast<placement::NodeState>(row.state()),
-                            .shards = row.shards(),
-                            .bytes = row.bytes(),
-                            .reports = row.reports(),
-                            .missing = row.missing(),
-                            .unknown = row.unknown(),
-                            .address = row.address(),
-                            .silent = row.silent()});
-  co_return view;
+  co_return reply;
 }
 
 Task<Result<void>> GroupAdmin::accept_rollback() {
@@ -338,7 +287,7 @@ Task<Result<void>> GroupAdmin::accept_rollback() {
   co_return Result<void>();
 }
 
-Task<Result<DiskView>> GroupAdmin::change_disk(ServersView::Server server, std::string directory,
+Task<Result<DiskView>> GroupAdmin::change_disk(proto::ServerUse server, std::string directory,
                                                DiskAction action) {
   proto::DrainDiskRequest request;
   request.set_node(server.node.value);
@@ -349,15 +298,7 @@ Task<Result<DiskView>> GroupAdmin::change_disk(ServersView::Server server, std::
   const auto answer = co_await rpc_.call<proto::DrainDiskReply>(address, rpc::Method::kDrainDisk,
                                                                 request, kChangeLimit);
   if (!answer) co_return fail(answer.error().code, "{}: {}", server.name, answer.error().message);
-  const proto::DrainDiskReply& reply = answer->message;
-  co_return DiskView{.directory = reply.directory(),
-                     .draining = reply.draining(),
-                     .shards = reply.shards(),
-                     .logs = reply.logs(),
-                     .trouble = reply.trouble(),
-                     .bytes = reply.bytes(),
-                     .targets = {reply.targets().begin(), reply.targets().end()},
-                     .bytes_per_second = reply.bytes_per_second()};
+  co_return answer->message;
 }
 
 Task<Result<std::vector<std::string>>> GroupAdmin::upgrade(bool dry_run) {

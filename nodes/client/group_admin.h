@@ -11,32 +11,20 @@
 #include "core/base/ids.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/cluster_codec.h"
 #include "core/rpc/client.h"
-#include "nodes/client/admin/metadata_groups.h"
 #include "nodes/transport/key_census.h"
 #include "nodes/transport/metadata_calls.h"
 
 namespace dogfs::nodes {
 
-// A member as the leader sees it.
-struct GroupMember {
-  NodeId node;
-  StoreId store;
-  std::string name;
-  std::string address;
-  std::string part;      // "voter", "learner", "joining", "leaving"
-  std::string progress;  // "probe", "replicate", "snapshot"; empty for the leader itself
-  LogIndex match;        // holds the log durably up to here
-  bool heard = false;    // within an election timeout
-  uint64_t snapshot_sent = 0;
-  uint64_t snapshot_bytes = 0;  // 0: it is being sent none
-  bool short_of_space = false;  // its disk is full
-  uint64_t memory_bytes = 0;
-  uint64_t memory_limit_bytes = 0;   // 0: it does not report its memory
-  uint64_t memory_needed_bytes = 0;  // counted against the limit; 0: its build has no budget
-  bool overloaded = false;           // it has refused requests for overload in the last seconds
-};
+using DiskView = proto::DrainDiskReply;
+using GroupMember = proto::MemberStatus;
+using GroupSummary = proto::GroupStatus;
+using GroupsChange = proto::ChangeGroupsRequest;
+using GroupsView = proto::ChangeGroupsReply;
+using ServersView = proto::ChangeServersReply;
 
 struct GroupView {
   NodeId leader;
@@ -58,52 +46,6 @@ struct GroupView {
   bool settled() const;
   // Who is not heard: "meta-2 is", "meta-2, meta-3 are"; empty: everybody is.
   std::string silent() const;
-};
-
-// Chunk servers that an operator asked about, and what it would mean if all of them stopped now.
-struct ServersView {
-  struct Server {
-    NodeId node;
-    std::string name;
-    placement::NodeState state = placement::NodeState::kLive;
-    uint64_t shards = 0;
-    uint64_t bytes = 0;
-    uint64_t reports = 0;  // of all its shards, that the leader got
-    uint64_t missing = 0;  // shards that the last one did not name, and the metadata do
-    uint64_t unknown = 0;  // the other way round
-    std::string address;
-    bool silent = false;
-  };
-  std::vector<Server> servers;
-  uint64_t unreadable = 0;     // blocks that could not be read
-  uint64_t at_risk = 0;        // blocks that the next loss would make unreadable
-  uint64_t without_place = 0;  // blocks that need more servers than would be left
-  bool writable = false;       // files could still be stored
-  // If they were emptied:
-  std::vector<std::string> targets;  // servers that take shards
-  uint64_t bytes_per_second = 0;     // the sum of their limits
-  std::string obstacle;              // why that would be refused
-  uint64_t exposed = 0;  // blocks that would then not survive the loss of a zone or machine
-  // If they were lost for good: blocks that could never be read again, and now can, or may.
-  uint64_t lost = 0;
-  // Other servers whose shards are being checked, by name: the counts above may be too low.
-  std::vector<std::string> unchecked = {};
-
-  uint64_t shards() const;
-  bool may_stop() const { return unreadable == 0 && writable && unchecked.empty(); }
-};
-
-// One data directory of a chunk server, and what emptying it takes.
-struct DiskView {
-  std::string directory;
-  bool draining = false;
-  uint64_t shards = 0;
-  uint64_t logs = 0;
-  std::string trouble;  // why the last move failed
-  // Of a plan, and when it begins:
-  uint64_t bytes = 0;
-  std::vector<std::string> targets;
-  uint64_t bytes_per_second = 0;  // at most
 };
 
 // Who enters and who leaves; node 0: nobody.
@@ -173,7 +115,7 @@ class GroupAdmin {
   enum class DiskAction { kTell, kPlan, kEmpty, kServe };
   // The same for one data directory, of a server that change_servers() told of, which is asked
   // itself. Harmless when done twice.
-  Task<Result<DiskView>> change_disk(ServersView::Server server, std::string directory,
+  Task<Result<DiskView>> change_disk(proto::ServerUse server, std::string directory,
                                      DiskAction action);
   // Raises the cluster version to the newest that this build understands. kPrecondition: a server
   // does not understand it.

@@ -2,30 +2,10 @@
 
 #include <algorithm>
 
+#include "core/proto/admin_messages.h"
 #include "core/proto/trust.pb.h"
 
 namespace dogfs::nodes {
-namespace {
-
-Result<SecurityReport> security_report_of(const proto::ChangeTrustReply& reply, ClusterId cluster) {
-  TRY(state, trust::State::decode(reply.state()));
-  SecurityReport report{.cluster = cluster, .state = std::move(state), .now = {reply.now()}};
-  for (const proto::TrustedServer& row : reply.servers())
-    report.servers.push_back({.node = NodeId(row.node()),
-                              .name = row.name(),
-                              .role = static_cast<trust::Role>(row.role()),
-                              .certified = row.certified(),
-                              .renewing = row.renewing(),
-                              .current = row.current()});
-  for (const proto::UnprovenCaller& row : reply.callers())
-    report.callers.push_back({.host = row.host(),
-                              .has_key = row.has_key(),
-                              .requests = row.requests(),
-                              .ago = std::chrono::seconds(row.seconds_ago())});
-  return report;
-}
-
-}  // namespace
 
 bool SecurityReport::is_awaited(const Server& server) const {
   if (!server.certified) return state.mode != trust::Mode::kRequire;
@@ -55,13 +35,14 @@ Task<Result<SecurityPlan>> SecurityAdmin::change(proto::ChangeTrustRequest reque
   request.set_dry_run(step.dry_run);
   request.set_force(step.force);
   CO_TRY(reply, co_await ask(std::move(request)));
-  co_return SecurityPlan{.lines = {reply.plan().begin(), reply.plan().end()},
-                         .locked_out = {reply.locked_out().begin(), reply.locked_out().end()}};
+  co_return SecurityPlan{std::move(reply.lines), std::move(reply.locked_out)};
 }
 
 Task<Result<SecurityReport>> SecurityAdmin::report() {
   CO_TRY(reply, co_await ask({}));
-  co_return security_report_of(reply, rpc_.identity().cluster);
+  CO_TRY(state, trust::State::decode(reply.state));
+  co_return SecurityReport{rpc_.identity().cluster, std::move(state), std::move(reply.servers),
+                           std::move(reply.callers), reply.now};
 }
 
 Task<Result<SecurityPlan>> SecurityAdmin::install(trust::Foundation foundation, SecurityStep step) {
@@ -80,7 +61,7 @@ Task<Result<trust::Foundation>> SecurityAdmin::fetch_foundation(bool next) {
   proto::ChangeTrustRequest request;
   request.set_next_foundation(next);
   CO_TRY(reply, co_await ask(std::move(request)));
-  co_return trust::Foundation::decode(reply.foundation());
+  co_return trust::Foundation::decode(reply.foundation);
 }
 
 Task<Result<trust::Foundation>> SecurityAdmin::foundation() { return fetch_foundation(false); }
@@ -116,13 +97,12 @@ Task<Result<trust::JoinToken>> SecurityAdmin::create_token(trust::Role role, Dur
   request.mutable_token()->set_seconds(
       static_cast<uint64_t>(std::max<int64_t>(to_ms(lifetime) / 1000, 0)));
   CO_TRY(reply, co_await ask(std::move(request)));
-  CO_TRY(state, trust::State::decode(reply.state()));
+  CO_TRY(state, trust::State::decode(reply.state));
   if (state.authorities.empty()) co_return fail(Code::kCorrupt, "the leader names no authority");
   token.authority = state.fingerprints().front();
-  for (const proto::TrustedServer& row : reply.servers()) {
-    auto address = Address::parse(row.address());
-    if (address && row.role() == static_cast<uint32_t>(trust::Role::kMetadata))
-      token.servers.push_back(std::move(*address));
+  for (const proto::TrustedServer& row : reply.servers) {
+    auto address = Address::parse(row.address);
+    if (address && row.role == trust::Role::kMetadata) token.servers.push_back(std::move(*address));
   }
   if (token.servers.empty()) token.servers = calls_.servers();
   co_return token;
@@ -162,7 +142,7 @@ Task<Result<GatewayCertificate>> SecurityAdmin::certify_gateway(std::string publ
          co_await calls_.ask(rpc::Method::kCertifyGateway, rpc::serialize(request), limit_));
   proto::CertifyGatewayReply reply;
   CO_TRY_VOID(rpc::parse(answer.body, reply));
-  co_return GatewayCertificate{reply.chain(), reply.issuers()};
+  co_return reply;
 }
 
 }  // namespace dogfs::nodes

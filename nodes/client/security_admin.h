@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/proto/admin_messages.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
 #include "core/trust/foundation.h"
@@ -17,31 +18,16 @@
 
 namespace dogfs::proto {
 class ChangeTrustRequest;
-class ChangeTrustReply;
 }  // namespace dogfs::proto
 
 namespace dogfs::nodes {
 
 struct SecurityReport {
-  struct Server {
-    NodeId node;
-    std::string name;
-    trust::Role role = trust::Role::kChunk;
-    bool certified = false;  // it has confirmed a key
-    bool renewing = false;   // it is to make a new key, or its authority is not the newest
-    bool current = false;    // it has told the leader that it holds the present state
-  };
-  // A host from which the leader was called without a proof in the last minutes.
-  struct Caller {
-    std::string host;
-    bool has_key = false;  // that the cluster does not know
-    uint64_t requests = 0;
-    Duration ago{};
-  };
+  using Server = proto::TrustedServer;
   ClusterId cluster;
   trust::State state;           // without wrapped seeds; version 0: the cluster was never secure
   std::vector<Server> servers;  // of the cluster map, those that are not gone
-  std::vector<Caller> callers;
+  std::vector<proto::UnprovenCaller> callers;
   WallTime now;  // of the leader, by which tokens expire
 
   // The server has yet to follow the last change. A server that is locked out never will.
@@ -60,10 +46,7 @@ struct SecurityStep {
   bool force = false;
 };
 
-struct GatewayCertificate {
-  std::string chain;    // in PEM
-  std::string issuers;  // changes when an authority is replaced or retired
-};
+using GatewayCertificate = proto::CertifyGatewayReply;
 
 class SecurityAdmin {
  public:

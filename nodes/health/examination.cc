@@ -115,7 +115,7 @@ Task<Result<StopOutlook>> examine_stop(Env& env, Client& client, GroupAdmin& adm
   const Probed probed = co_await probe_chunk_servers(env, admin.connections(), status.map);
   CO_TRY(named, co_await admin.change_servers(servers, Action::kTell));
   const auto is_named = [&](NodeId id) {
-    return std::ranges::count(named.servers, id, &ServersView::Server::node) > 0;
+    return std::ranges::count(named.servers, id, &proto::ServerUse::node) > 0;
   };
   StopOutlook outlook{.view = named, .stopped = {}};
   for (const NodeId silent : probed.silent)

@@ -50,7 +50,7 @@ std::vector<ExposedGroup> exposed_groups(const GroupView& view, const ClusterSta
     if (group.id == kRootGroup || !group.available || group.moving) continue;
     std::vector<NodeId> voters;
     voters.reserve(group.voters.size());
-    for (const GroupSummary::Voter& voter : group.voters) voters.push_back(voter.node);
+    for (const proto::GroupVoter& voter : group.voters) voters.push_back(voter.node);
     if (const auto exposure = sites.exposure(voters, heard)) out.push_back({group.id, *exposure});
   }
   return out;
@@ -75,7 +75,7 @@ std::optional<Finding> groups_finding(const GroupView& view) {
   for (const GroupSummary& group : view.groups) {
     if (group.available) continue;
     directories.insert(group.directories.begin(), group.directories.end());
-    for (const GroupSummary::Voter& voter : group.voters)
+    for (const proto::GroupVoter& voter : group.voters)
       if (root_misses(view, voter.node)) silent.insert(voter.name);
     if (!group.voters.empty()) continue;
     // A new leader of the root group has never heard this group, so any server may be a member.
@@ -137,7 +137,7 @@ std::optional<std::string> spread_note(const GroupView& view, const ClusterStatu
 nlohmann::json group_json(const GroupSummary& group) {
   using nlohmann::json;
   json zones = json::array();
-  for (const GroupSummary::Voter& voter : group.voters) zones.push_back(voter.zone);
+  for (const proto::GroupVoter& voter : group.voters) zones.push_back(voter.zone);
   return {{"group", group.id.value},
           {"last_slot", group.last_slot},
           {"available", group.available},

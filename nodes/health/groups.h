@@ -6,12 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "core/proto/messages.h"
 #include "nodes/health/cluster_metrics.h"
 #include "nodes/health/health.h"
 
 namespace dogfs::nodes {
-
-struct GroupSummary;
 
 // "group 16384 has no quorum", or the same of several; empty when every group has one.
 std::string groups_without_quorum(const GroupView& view);
@@ -28,7 +27,7 @@ std::optional<Finding> spread_finding(const GroupView& view, const ClusterStatus
 std::optional<std::string> spread_note(const GroupView& view, const ClusterStatus& status);
 
 // A line of `dogfs admin groups --json`.
-nlohmann::json group_json(const GroupSummary& group);
+nlohmann::json group_json(const proto::GroupStatus& group);
 
 // A cluster that is not partitioned counts as one group, and has no metrics for each group.
 void describe_groups(const GroupView& view, Metrics& metrics);

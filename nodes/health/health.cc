@@ -201,7 +201,7 @@ void judge_metadata(const GroupView& group, const DataPaths& paths, Findings& ou
     if (member.short_of_space) full.push_back(member.name);
   }
   const bool no_margin = has_no_margin(voters, heard);
-  const auto is_silent = [&](const GroupSummary::Voter& voter) {
+  const auto is_silent = [&](const proto::GroupVoter& voter) {
     return std::ranges::count(silent, voter.name) > 0;
   };
   const auto exposed = std::ranges::find_if(group.groups, [&](const GroupSummary& other) {

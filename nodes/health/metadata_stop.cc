@@ -50,7 +50,7 @@ Result<void> check_metadata_stop(const GroupView& group, const std::set<NodeId>&
   TRY_VOID(check_group_goes_on(group, "the metadata", voters, stopping));
   for (const GroupSummary& other : group.groups) {
     voters.clear();
-    for (const GroupSummary::Voter& voter : other.voters) voters.push_back(voter.node);
+    for (const proto::GroupVoter& voter : other.voters) voters.push_back(voter.node);
     TRY_VOID(
         check_group_goes_on(group, fmt::format("metadata group {}", other.id), voters, stopping));
   }

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/env/nursery.h"
-#include "core/proto/metadata.pb.h"
+#include "core/proto/admin_messages.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/waits.h"
 
@@ -25,7 +25,7 @@ Task<Result<proto::MetadataStatusReply>> ask_member(GroupAdmin& admin, Address a
 Task<> find_role(GroupAdmin& admin, Quorum::Member& member) {
   const auto address = Address::parse(member.address);
   if (!address) co_return;
-  if (const auto reply = co_await ask_member(admin, *address)) member.role = reply->role();
+  if (const auto reply = co_await ask_member(admin, *address)) member.role = reply->role;
 }
 
 }  // namespace
@@ -46,9 +46,8 @@ Task<Quorum> probe_quorum(Env& env, Client& client, GroupAdmin& admin) {
     if (!server.status || !quorum.members.empty()) continue;
     const auto reply = co_await ask_member(admin, server.address);
     if (!reply) continue;
-    for (const auto& row : reply->members())
-      quorum.members.push_back(
-          {.name = row.name(), .address = row.address(), .voter = row.voter()});
+    for (const auto& row : reply->members)
+      quorum.members.push_back({.name = row.name, .address = row.address, .voter = row.voter});
   }
   if (quorum.members.empty()) {
     for (const MetadataServer& server : servers)

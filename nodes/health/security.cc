@@ -81,7 +81,7 @@ nlohmann::json security_json(const SecurityReport& report) {
     out["unproven_callers"].push_back({{"host", caller.host},
                                        {"has_key", caller.has_key},
                                        {"requests", caller.requests},
-                                       {"seconds_ago", caller.ago / 1s}});
+                                       {"seconds_ago", caller.seconds_ago}});
   return out;
 }
 

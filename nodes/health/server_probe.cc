@@ -1,7 +1,7 @@
 #include "nodes/health/server_probe.h"
 
 #include "core/env/nursery.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 #include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
@@ -19,10 +19,10 @@ Task<> probe_server(rpc::Client& connections, placement::Node node, Probed& prob
     co_return;
   proto::ChunkStatusReply reply;
   // Another server may have taken its address.
-  if (!answer || !rpc::parse(answer->message, reply) || reply.store() != node.store.value)
+  if (!answer || !rpc::parse(answer->message, reply) || reply.store != node.store)
     probed.silent.insert(node.id);
   else
-    (reply.report_due() || reply.doubts() > 0 ? probed.unchecked : probed.checked).insert(node.id);
+    (reply.report_due || reply.doubts > 0 ? probed.unchecked : probed.checked).insert(node.id);
 }
 
 }  // namespace

@@ -4,10 +4,10 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "core/proto/messages.h"
+
 namespace dogfs::nodes {
 
-struct ServersView;
-
-nlohmann::json servers_json(const ServersView& view);
+nlohmann::json servers_json(const proto::ChangeServersReply& view);
 
 }  // namespace dogfs::nodes

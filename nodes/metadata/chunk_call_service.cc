@@ -7,9 +7,8 @@
 
 #include "core/env/event.h"
 #include "core/env/nursery.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
-#include "core/proto/metadata.pb.h"
+#include "core/proto/group_news.h"
 #include "core/rpc/message_codec.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/chunk_directions.h"
@@ -35,27 +34,27 @@ bool group_awaits(const GroupReplica& replica, NodeId node) {
   return replica.chunk_work.awaits(node) || replica.reports.is_wanted(node);
 }
 
-bool group_owns(const GroupReplica& replica, uint64_t block) {
-  return replica.group.state().tables().group().slots.contains(slot_of(BlockId(block)));
+bool group_owns(const GroupReplica& replica, BlockId block) {
+  return replica.group.state().tables().local().slots().contains(slot_of(block));
 }
 
 GroupShare share_of_group(GroupReplica& replica, const proto::HeartbeatRequest& whole) {
   GroupShare share{.replica = &replica};
   proto::HeartbeatRequest& part = share.request;
-  part.set_node(whole.node());
-  part.set_report_due(whole.report_due());
-  part.set_repair_trouble(whole.repair_trouble());
-  *part.mutable_latest_blocks() = whole.latest_blocks();
-  *part.mutable_rewrites() = whole.rewrites();
-  *part.mutable_working_on() = whole.working_on();
-  for (const uint64_t block : whole.unsalvageable())
-    if (group_owns(replica, block)) part.add_unsalvageable(block);
-  for (const proto::DeletedShard& shard : whole.deleted())
-    if (group_owns(replica, shard.block())) *part.add_deleted() = shard;
-  for (int i = 0; i < whole.verdicts_size(); ++i) {
-    if (!group_owns(replica, whole.verdicts(i).block())) continue;
-    *part.add_verdicts() = whole.verdicts(i);
-    share.verdicts.push_back(static_cast<uint32_t>(i));
+  part.node = whole.node;
+  part.report_due = whole.report_due;
+  part.repair_trouble = whole.repair_trouble;
+  part.latest_blocks = whole.latest_blocks;
+  part.rewrites = whole.rewrites;
+  part.working_on = whole.working_on;
+  for (const BlockId block : whole.unsalvageable)
+    if (group_owns(replica, block)) part.unsalvageable.push_back(block);
+  for (const metadata::DeletedShard& shard : whole.deleted)
+    if (group_owns(replica, shard.block)) part.deleted.push_back(shard);
+  for (uint32_t i = 0; i < whole.verdicts.size(); ++i) {
+    if (!group_owns(replica, whole.verdicts[i].block)) continue;
+    part.verdicts.push_back(whole.verdicts[i]);
+    share.verdicts.push_back(i);
   }
   return share;
 }
@@ -97,9 +96,9 @@ void ChunkCallService::tell(proto::GroupNews& news) {
   MetadataGroup& root = groups_.root().group;
   if (!chunk_servers_call_leaders(root)) return;
   asked_at_ = env_.now();
-  proto::ChunkServerSummary& summary = *news.mutable_chunks();
-  summary.set_sender(root.host().core().self().node.value);
-  summary.set_leaders_digest(leaders_->digest());
+  proto::ChunkServerSummary& summary = news.chunks.emplace();
+  summary.sender = root.host().core().self().node;
+  summary.leaders_digest = leaders_->digest;
   std::vector<GroupReplica*> busy = groups_.leading();
   std::erase_if(busy, [](const GroupReplica* replica) {
     return !replica->chunk_work.wants_heartbeats() && !replica->reports.any_wanted() &&
@@ -108,21 +107,21 @@ void ChunkCallService::tell(proto::GroupNews& news) {
   for (const auto& [id, node] : root.state().cluster_map().nodes()) {
     const auto awaits = [&](const GroupReplica* replica) { return group_awaits(*replica, id); };
     if (node.kind == placement::NodeKind::kChunk && std::ranges::any_of(busy, awaits))
-      summary.add_awaited(id.value);
+      summary.awaited.push_back(id);
   }
   for (auto& [node, pulse] : pulses_) {
-    proto::ChunkServerNews& row = *summary.add_pulses();
-    row.set_node(node.value);
-    row.set_silent_ms(static_cast<uint64_t>(to_ms(env_.now() - pulse.at)));
-    row.set_serves_clients(pulse.serves_clients);
+    proto::ChunkServerNews& row = summary.pulses.emplace_back();
+    row.node = node;
+    row.silent_ms = static_cast<uint64_t>(to_ms(env_.now() - pulse.at));
+    row.serves_clients = pulse.serves_clients;
     pulse.sent = true;
   }
 }
 
 void ChunkCallService::hear(const proto::GroupNews& news) {
-  *briefing_ = news.briefing();
+  *briefing_ = news.briefing.value_or(proto::ChunkServerBriefing());
   briefed_at_ = asked_at_;
-  if (briefing_->has_leaders()) *leaders_ = briefing_->leaders();
+  if (briefing_->leaders) *leaders_ = *briefing_->leaders;
   std::erase_if(pulses_, [](const auto& pulse) { return pulse.second.sent; });
 }
 
@@ -130,53 +129,53 @@ Task<Result<rpc::Reply>> ChunkCallService::answer(rpc::Call call) {
   proto::ChunkCall request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   CO_TRY_VOID(check_caller(call.peer, request));
-  switch (request.call_case()) {
-    case proto::ChunkCall::kPulse: co_return gather(NodeId(request.node()), request.pulse());
-    case proto::ChunkCall::kWork:
-      request.mutable_work()->set_node(request.node());
-      CO_TRY_VOID(order_.admit(request.work()));
-      co_return co_await exchange_work(std::move(*request.mutable_work()));
-    case proto::ChunkCall::kPage:
-      request.mutable_page()->set_node(request.node());
-      co_return co_await compare_page(std::move(*request.mutable_page()));
-    default:
-      co_return fail(Code::kUnsupported, "this server does not know the request; upgrade it");
+  if (const auto* pulse = std::get_if<proto::Pulse>(&request.call))
+    co_return gather(request.node, *pulse);
+  if (auto* work = std::get_if<proto::HeartbeatRequest>(&request.call)) {
+    work->node = request.node;
+    CO_TRY_VOID(order_.admit(*work));
+    co_return co_await exchange_work(std::move(*work));
   }
+  if (auto* page = std::get_if<proto::ShardReportRequest>(&request.call)) {
+    page->node = request.node;
+    co_return co_await compare_page(std::move(*page));
+  }
+  co_return fail(Code::kUnsupported, "this server does not know the request; upgrade it");
 }
 
 Result<void> ChunkCallService::check_caller(const rpc::Peer& peer,
                                             const proto::ChunkCall& request) const {
-  const NodeId node(request.node());
+  const NodeId node = request.node;
   TRY_VOID(trust_.check_sender(peer, node));
   const Duration holds_for =
       groups_.root().group.host().stretched(kBriefingHoldsFor, round_trips::kCommit);
   // With an older trust state this server may not know of a revocation yet.
-  if (briefing_->tenure() == 0 || env_.now() - briefed_at_ > holds_for ||
-      trust_.state().version < briefing_->trust_version())
+  if (briefing_->tenure == 0 || env_.now() - briefed_at_ > holds_for ||
+      trust_.state().version < briefing_->trust_version)
     return fail(Code::kUnavailable, "this server has no news from the metadata leader; try again");
   const placement::Node* known = groups_.root().group.state().cluster_map().find(node);
-  if (known == nullptr || known->store.value != request.store())
+  if (known == nullptr || known->store != request.store)
     return fail(Code::kPrecondition, "node {} with this store is not registered", node);
-  if (!request.has_page() && request.tenure() != briefing_->tenure())
+  if (!std::holds_alternative<proto::ShardReportRequest>(request.call) &&
+      request.tenure != briefing_->tenure)
     return fail(Code::kUnavailable, "the metadata leader has changed; send it a heartbeat first");
   return {};
 }
 
 Result<rpc::Reply> ChunkCallService::gather(NodeId node, const proto::Pulse& pulse) {
-  const Gathered gathered{.at = env_.now(), .serves_clients = pulse.serves_clients()};
+  const Gathered gathered{.at = env_.now(), .serves_clients = pulse.serves_clients};
   if (!pulses_.emplace(node, gathered).second)
     return fail(Code::kUnavailable,
                 "the last pulse has not reached the metadata leader; send it a heartbeat");
   proto::HeartbeatReply reply;
-  reply.set_tenure(briefing_->tenure());
-  reply.set_trust_stamp(briefing_->trust_stamp());
-  if (briefing_->has_applied()) *reply.mutable_applied() = briefing_->applied();
-  if (leaders_->digest() != pulse.leaders_digest()) *reply.mutable_leaders() = *leaders_;
-  for (const proto::AwaitedServers& caller : briefing_->awaited())
-    if (std::ranges::binary_search(caller.nodes(), node.value)) reply.add_callers(caller.address());
+  reply.tenure = briefing_->tenure;
+  reply.trust_stamp = briefing_->trust_stamp;
+  reply.applied = briefing_->applied;
+  if (leaders_->digest != pulse.leaders_digest) reply.leaders = *leaders_;
+  for (const proto::AwaitedServers& caller : briefing_->awaited)
+    if (std::ranges::binary_search(caller.nodes, node)) reply.callers.push_back(caller.address);
   const placement::ClusterMap& map = groups_.root().group.state().cluster_map();
-  if (map.version() > MapVersion(pulse.map_version()))
-    proto::encode(map.changes_since(MapVersion(pulse.map_version())), *reply.mutable_map());
+  if (map.version() > pulse.map_version) reply.map = map.changes_since(pulse.map_version);
   return rpc::Reply{rpc::serialize(reply), {}};
 }
 
@@ -185,7 +184,7 @@ Task<Result<rpc::Reply>> ChunkCallService::exchange_work(proto::HeartbeatRequest
   std::vector<GroupShare> shares;
   for (GroupReplica* replica : groups_.leading())
     shares.push_back(share_of_group(*replica, request));
-  const auto work = briefing_->trusted() ? ChunkWork::Work::kHandedOut : ChunkWork::Work::kHeld;
+  const auto work = briefing_->trusted ? ChunkWork::Work::kHandedOut : ChunkWork::Work::kHeld;
   size_t left = shares.size();
   Event all_done(env_);
   if (left > 0)
@@ -194,28 +193,27 @@ Task<Result<rpc::Reply>> ChunkCallService::exchange_work(proto::HeartbeatRequest
       return await_shares(
           all_done, groups_.root().group.host().stretched(kSharesLimit, round_trips::kCommit));
     });
-  const NodeId node(request.node());
+  const NodeId node = request.node;
   proto::HeartbeatReply reply;
   for (GroupShare& share : shares) {
-    if (share.reply.verdicts_recorded() == share.verdicts.size())
-      reply.mutable_verdicts_taken()->Add(share.verdicts.begin(), share.verdicts.end());
-    share.reply.clear_verdicts_recorded();
-    reply.MergeFrom(share.reply);
-    if (share.replica->reports.take_wanted(node, false)) reply.set_report_wanted(true);
-    if (group_awaits(*share.replica, node)) reply.set_more_work(true);
+    if (share.reply.verdicts_recorded == share.verdicts.size())
+      for (const uint32_t index : share.verdicts) reply.verdicts_taken.push_back(index);
+    reply.add_work_of(share.reply);
+    if (share.replica->reports.take_wanted(node, false)) reply.report_wanted = true;
+    if (group_awaits(*share.replica, node)) reply.more_work = true;
   }
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 
 Task<Result<rpc::Reply>> ChunkCallService::compare_page(proto::ShardReportRequest page) {
   for (GroupReplica* replica : groups_.leading()) {
-    if (!group_owns(*replica, page.after() + 1)) continue;
+    if (!group_owns(*replica, page.after.next())) continue;
     CO_TRY_VOID(co_await replica->group.host().read_barrier());
     CO_TRY(reply, co_await replica->chunk_work.compare_page(page));
     co_return rpc::Reply{rpc::serialize(reply), {}};
   }
   co_return fail(Code::kUnavailable, "this server does not lead the group of block {}; try again",
-                 page.after() + 1);
+                 page.after.next());
 }
 
 }  // namespace dogfs::nodes

@@ -10,17 +10,14 @@
 
 #include "core/base/ids.h"
 #include "core/env/env.h"
+#include "core/proto/messages.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/relay/heartbeat_order.h"
 
 namespace dogfs::proto {
-class ChunkCall;
-class ChunkServerBriefing;
-class GroupNews;
-class HeartbeatRequest;
-class LeaderTable;
-class Pulse;
-class ShardReportRequest;
+struct ChunkServerBriefing;
+struct LeaderTable;
+struct Pulse;
 }  // namespace dogfs::proto
 
 namespace dogfs::nodes {

@@ -8,8 +8,7 @@
 #include "core/base/digest.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/cluster/trust_rows.h"
-#include "core/proto/cluster.pb.h"
-#include "core/proto/metadata.pb.h"
+#include "core/proto/group_news.h"
 #include "core/trust/trust.h"
 #include "nodes/metadata/group_replica.h"
 #include "nodes/metadata/partition/group_directory.h"
@@ -23,7 +22,7 @@ constexpr Duration kPulseDelayMax = 500ms;  // a gatherer keeps a pulse until it
 }  // namespace
 
 bool chunk_servers_call_leaders(const MetadataGroup& root) {
-  return root.state().tables().partitioned() &&
+  return root.state().tables().local().partitioned() &&
          root.state().settings().cluster_version >= metadata::kLocalGroupsVersion;
 }
 
@@ -42,7 +41,7 @@ void ChunkDirections::refresh() {
   if (term_ != root_.group.term() || trusted_ != trusted) tenure_ = env_.random().next() | 1;
   term_ = root_.group.term();
   trusted_ = trusted;
-  directory_.learn(root_.group.state().tables().group().slots);
+  directory_.learn(root_.group.state().tables().local().slots());
   std::erase_if(servers_, [this](const auto& server) {
     return env_.now() - server.second.heard >
            root_.group.host().stretched(kSummaryHoldsFor, round_trips::kGroupCall);
@@ -53,48 +52,43 @@ void ChunkDirections::call_for_heartbeats() { tenure_ = env_.random().next() | 1
 
 void ChunkDirections::direct(const proto::HeartbeatRequest& request, proto::HeartbeatReply& reply) {
   refresh();
-  reply.set_tenure(tenure_);
-  if (proto::LeaderTable table = leaders(); table.digest() != request.leaders_digest())
-    *reply.mutable_leaders() = std::move(table);
+  reply.tenure = tenure_;
+  if (proto::LeaderTable table = leaders(); table.digest != request.leaders_digest)
+    reply.leaders = std::move(table);
   for (const auto& [id, server] : servers_)
-    if (std::ranges::binary_search(server.awaited, request.node()))
-      reply.add_callers(server.address);
-  reply.set_gatherer(gatherer_of(NodeId(request.node())));
-  if (!reply.gatherer().empty()) root_.liveness.allow_for(kPulseDelayMax);
+    if (std::ranges::binary_search(server.awaited, request.node))
+      reply.callers.push_back(server.address);
+  reply.gatherer = gatherer_of(request.node);
+  if (!reply.gatherer.empty()) root_.liveness.allow_for(kPulseDelayMax);
 }
 
 void ChunkDirections::answer_news(const proto::GroupNews& news, proto::GroupNews& answer) {
-  if (!in_force() || !news.has_chunks()) return;
-  take(news.chunks());
+  if (!in_force() || !news.chunks) return;
+  take(*news.chunks);
   refresh();
-  proto::ChunkServerBriefing& briefing = *answer.mutable_briefing();
-  briefing.set_tenure(tenure_);
-  briefing.set_trusted(trusted_);
-  if (const auto mark = root_.chunk_work.vouched_mark()) *briefing.mutable_applied() = *mark;
-  briefing.set_trust_stamp(env_.trust()->stamp());
-  briefing.set_trust_version(metadata::trust_version(root_.group.state().tables()));
-  if (proto::LeaderTable table = leaders(); table.digest() != news.chunks().leaders_digest())
-    *briefing.mutable_leaders() = std::move(table);
-  for (const auto& [id, server] : servers_) {
-    if (server.awaited.empty()) continue;
-    proto::AwaitedServers& row = *briefing.add_awaited();
-    row.set_address(server.address);
-    row.mutable_nodes()->Add(server.awaited.begin(), server.awaited.end());
-  }
+  proto::ChunkServerBriefing& briefing = answer.briefing.emplace();
+  briefing.tenure = tenure_;
+  briefing.trusted = trusted_;
+  briefing.applied = root_.chunk_work.vouched_mark();
+  briefing.trust_stamp = env_.trust()->stamp();
+  briefing.trust_version = metadata::trust_version(root_.group.state().tables());
+  if (proto::LeaderTable table = leaders(); table.digest != news.chunks->leaders_digest)
+    briefing.leaders = std::move(table);
+  for (const auto& [id, server] : servers_)
+    if (!server.awaited.empty()) briefing.awaited.push_back({server.address, server.awaited});
 }
 
 void ChunkDirections::take(const proto::ChunkServerSummary& summary) {
-  const NodeId sender(summary.sender());
+  const NodeId sender = summary.sender;
   if (std::string address = address_of(sender); !address.empty())
-    servers_[sender] = {.heard = env_.now(),
-                        .address = std::move(address),
-                        .awaited = {summary.awaited().begin(), summary.awaited().end()}};
-  for (const proto::ChunkServerNews& pulse : summary.pulses()) {
-    const NodeId node(pulse.node());
-    const Duration ago = std::chrono::milliseconds(pulse.silent_ms());
+    servers_[sender] = {
+        .heard = env_.now(), .address = std::move(address), .awaited = summary.awaited};
+  for (const proto::ChunkServerNews& pulse : summary.pulses) {
+    const NodeId node = pulse.node;
+    const Duration ago = std::chrono::milliseconds(pulse.silent_ms);
     if (ago >= root_.liveness.silence(node)) continue;
     root_.liveness.heard(node, ago);
-    if (pulse.serves_clients()) root_.repair.serves_clients(node);
+    if (pulse.serves_clients) root_.repair.serves_clients(node);
   }
 }
 
@@ -107,15 +101,15 @@ proto::LeaderTable ChunkDirections::leaders() const {
   proto::LeaderTable table;
   Digest digest;
   for (const GroupId group : directory_.groups()) {
-    proto::GroupLeader& row = *table.add_groups();
-    row.set_group(group.value);
+    proto::GroupLeader& row = table.groups.emplace_back();
+    row.group = group;
     if (group == kRootGroup)
-      row.set_address(address_of(root_.group.host().core().self().node));
+      row.address = address_of(root_.group.host().core().self().node);
     else if (directory_.available(group))
-      row.set_address(address_of(NodeId(directory_.last_status(group).leader())));
-    digest.add(uint64_t{group.value}).add(std::string_view(row.address()));
+      row.address = address_of(directory_.last_status(group).leader);
+    digest.add(uint64_t{group.value}).add(std::string_view(row.address));
   }
-  table.set_digest(digest.value());
+  table.digest = digest.value();
   return table;
 }
 

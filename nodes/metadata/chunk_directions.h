@@ -11,14 +11,12 @@
 
 #include "core/base/ids.h"
 #include "core/env/env.h"
+#include "core/proto/messages.h"
 #include "nodes/metadata/partition/group_options.h"
 
 namespace dogfs::proto {
-class ChunkServerSummary;
-class GroupNews;
-class HeartbeatReply;
-class HeartbeatRequest;
-class LeaderTable;
+struct ChunkServerSummary;
+struct LeaderTable;
 }  // namespace dogfs::proto
 
 namespace dogfs::nodes {
@@ -48,7 +46,7 @@ class ChunkDirections {
   struct Server {
     Instant heard;
     std::string address;
-    std::vector<uint32_t> awaited;  // sorted
+    std::vector<NodeId> awaited;  // sorted
   };
 
   void refresh();

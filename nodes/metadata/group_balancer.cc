@@ -8,6 +8,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/proto/group_status.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/group_replica.h"
@@ -29,8 +30,9 @@ constexpr Duration kLookForTurnToMove = 20ms;
 
 std::vector<raft::Member> voters_in_status(const proto::GroupStatus& status) {
   std::vector<raft::Member> voters;
-  for (const proto::GroupMember& member : status.members())
-    voters.push_back({NodeId(member.node()), StoreId(member.store())});
+  voters.reserve(status.voters.size());
+  for (const proto::GroupVoter& member : status.voters)
+    voters.push_back({member.node, member.store});
   return voters;
 }
 
@@ -74,21 +76,20 @@ GroupLayout GroupBalancer::layout() const {
     out.sites = placement::Sites(root_.group.state().cluster_map(), options_.machines);
   for (const proto::GroupStatus& status : others_.statuses()) {
     GroupLayout::Group& group = out.groups.emplace_back();
-    group.slots = {static_cast<uint16_t>(status.group()),
-                   static_cast<uint16_t>(status.last_slot())};
+    group.slots = {static_cast<uint16_t>(status.id.value), static_cast<uint16_t>(status.last_slot)};
     group.voters = voters_in_status(status);
-    for (const uint32_t node : status.silent_members()) group.silent.emplace(node);
-    group.leader = NodeId(status.leader());
-    group.rows = status.rows();
-    group.load = status.load();
-    group.at_rest = status.available() && !status.moving();
+    for (const NodeId node : status.silent_members) group.silent.emplace(node);
+    group.leader = status.leader;
+    group.rows = status.rows;
+    group.load = status.load;
+    group.at_rest = status.available && !status.moving;
   }
   return out;
 }
 
 Task<> GroupBalancer::run() {
   const auto has_work = [this] {
-    return directory_.partitioned() || root_.group.state().tables().group().automatic;
+    return directory_.partitioned() || root_.group.state().tables().local().group().automatic;
   };
   for (;; co_await env_.sleep(kLookAfterGroupsEvery)) {
     while (!has_work()) co_await root_.group.stepped().wait();
@@ -109,7 +110,7 @@ void GroupBalancer::note_silence(GroupLayout& now) {
       still[server] = silent_since_.try_emplace(server, env_.now()).first->second;
   silent_since_ = std::move(still);
   // Mutants M416 and M417: a silent member is never replaced, or at once.
-  if (!root_.group.state().tables().group().automatic || MUTANT("M416")) return;
+  if (!root_.group.state().tables().local().group().automatic || MUTANT("M416")) return;
   for (const auto& [server, since] : silent_since_)
     if (env_.now() - since >= options_.replace_after || MUTANT("M417"))
       now.dead.insert(server.node);
@@ -153,7 +154,7 @@ Task<> GroupBalancer::look_after() {
   const bool calm = now.silent == now.dead && env_.now() >= paused_until_ &&
                     std::ranges::all_of(now.groups, &GroupLayout::Group::at_rest) &&
                     std::ranges::all_of(now.data_groups(), is_whole);
-  if (!root_.group.state().tables().group().automatic || !calm) co_return;
+  if (!root_.group.state().tables().local().group().automatic || !calm) co_return;
   // A server may lack its key only for a moment, and must not lose its groups for that.
   const bool keyed = std::ranges::includes(now.dead, now.keyless);
   if (auto better = keyed ? improving_move(now, sets) : std::nullopt)
@@ -262,21 +263,21 @@ Task<Result<rpc::Reply>> GroupBalancer::change(rpc::Call call) {
   CO_TRY_VOID(co_await root_.group.host().read_barrier());
   co_await others_.survey();
   Reply reply;
-  if (request.action() != Request::SHOW) CO_TRY_VOID(check_version());
-  switch (request.action()) {
-    case Request::SHOW: break;
-    case Request::SPLIT: CO_TRY_VOID(co_await split_as_asked(request, reply)); break;
-    case Request::MOVE: CO_TRY_VOID(co_await move_as_asked(request, reply)); break;
-    case Request::AUTO_ON:
-    case Request::AUTO_OFF: CO_TRY_VOID(co_await switch_automatic(request, reply)); break;
+  if (request.action != Request::Action::kShow) CO_TRY_VOID(check_version());
+  switch (request.action) {
+    case Request::Action::kShow: break;
+    case Request::Action::kSplit: CO_TRY_VOID(co_await split_as_asked(request, reply)); break;
+    case Request::Action::kMove: CO_TRY_VOID(co_await move_as_asked(request, reply)); break;
+    case Request::Action::kAutoOn:
+    case Request::Action::kAutoOff: CO_TRY_VOID(co_await switch_automatic(request, reply)); break;
     default:
       co_return fail(Code::kUnsupported, "this leader does not know the request; upgrade it");
   }
-  if (request.action() != Request::SHOW && !request.dry_run()) co_await others_.survey();
+  if (request.action != Request::Action::kShow && !request.dry_run) co_await others_.survey();
   if (!root_.group.leading()) co_return fail(Code::kUnavailable, "another server has come to lead");
-  for (proto::GroupStatus& status : others_.statuses()) *reply.add_groups() = std::move(status);
-  reply.set_automatic(root_.group.state().tables().group().automatic);
-  co_return leader_reply(root_.group.host().applied(), reply.SerializeAsString());
+  reply.groups = others_.statuses();
+  reply.automatic = root_.group.state().tables().local().group().automatic;
+  co_return leader_reply(root_.group.host().applied(), to_wire(reply));
 }
 
 Result<void> GroupBalancer::check_version() const {
@@ -292,22 +293,22 @@ Result<void> GroupBalancer::check_version() const {
 
 Result<std::optional<Slot>> GroupBalancer::choose_split(const Request& request) const {
   const GroupLayout now = layout();
-  if (request.at() >= metadata::kSlots)
-    return fail(Code::kInvalid, "there is no slot {}", request.at());
-  const Slot at(static_cast<uint16_t>(request.at()));
+  if (request.at >= metadata::kSlots)
+    return fail(Code::kInvalid, "there is no slot {}", request.at);
+  const Slot at(static_cast<uint16_t>(request.at));
   if (at && directory_.group_of(at).value == at.value) return at;
-  if (request.into() > metadata::kGroupsMax ||
-      (now.groups.size() >= metadata::kGroupsMax && request.into() == 0))
+  if (request.into > metadata::kGroupsMax ||
+      (now.groups.size() >= metadata::kGroupsMax && request.into == 0))
     return fail(Code::kTooLarge, "a cluster has at most {} groups", metadata::kGroupsMax);
   if (at) return at;
-  if (request.into() > 0) return split_towards(now, request.into());
+  if (request.into > 0) return split_towards(now, request.into);
   const auto weight = [](const GroupLayout::Group& group) {
     return std::tuple(group.slots.size() > 1, group.rows, group.slots.size());
   };
-  const GroupLayout::Group* group = request.has_group()
-                                        ? find_group(now, request.group())
+  const GroupLayout::Group* group = request.group
+                                        ? find_group(now, request.group->value)
                                         : &*std::ranges::max_element(now.groups, {}, weight);
-  if (group == nullptr) return no_such_group(request.group());
+  if (group == nullptr) return no_such_group(request.group->value);
   if (const auto point = split_point(now, *group)) return point;
   return fail(Code::kPrecondition, "group {} has one slot, and cannot be split",
               group->slots.first);
@@ -318,14 +319,14 @@ Task<Result<void>> GroupBalancer::split_as_asked(Request request, Reply& reply) 
   if (!at) co_return Result<void>();
   const proto::GroupStatus parent =
       directory_.partitioned() ? directory_.status(directory_.group_of(*at)) : root_.status();
-  reply.set_at(at->value);
-  reply.add_plan(
+  reply.at = at->value;
+  reply.plan.push_back(
       fmt::format("group {} gives the slots {} to {} to a new group {}, on the same servers",
-                  parent.group(), *at, parent.last_slot(), *at));
+                  parent.id, *at, parent.last_slot, *at));
   if (!directory_.partitioned())
-    reply.add_plan(
+    reply.plan.push_back(
         "from then on clients of earlier releases are refused; groups never merge again");
-  if (request.dry_run()) co_return Result<void>();
+  if (request.dry_run) co_return Result<void>();
   const Duration limit = root_.group.host().stretched(kGroupChangeLimit, round_trips::kGroupCall);
   splits_until_ = env_.now() + 2 * limit + kUntilNextSplit;
   const auto done = co_await split(*at);
@@ -338,20 +339,21 @@ Task<Result<void>> GroupBalancer::move_as_asked(Request request, Reply& reply) {
   if (keys.needed != 0) keys = co_await keys_.survey();
   if (!root_.group.leading()) co_return fail(Code::kUnavailable, "another server has come to lead");
   const GroupLayout now = layout();
-  const GroupLayout::Group* group = find_group(now, request.group());
-  if (group == nullptr) co_return no_such_group(request.group());
-  if (request.group() == 0)
+  const GroupId id = request.group.value_or(kRootGroup);
+  const GroupLayout::Group* group = find_group(now, id.value);
+  if (group == nullptr) co_return no_such_group(id.value);
+  if (id == kRootGroup)
     co_return fail(
         Code::kPrecondition,
         "group 0 is on all metadata servers; change them with: dogfs admin add, or remove");
-  GroupMove wanted{GroupId(request.group()), {}};
+  GroupMove wanted{id, {}};
   // A refusal is final only if servers are down. During an election the client asks again.
   const raft::Core& core = root_.group.host().core();
   const auto heard = directory_.check_not_missed(wanted.group);
   if (!heard && lacks_electors(*group, now, core))
     co_return fail(Code::kPrecondition, "{}", heard.error().message);
   if (!heard) co_return heard;
-  for (const std::string& text : request.servers()) {
+  for (const std::string& text : request.servers) {
     const auto server = std::ranges::find_if(now.servers, [&](const raft::Member& member) {
       return names({member}) == text || fmt::to_string(member.node.value) == text;
     });
@@ -370,30 +372,30 @@ Task<Result<void>> GroupBalancer::move_as_asked(Request request, Reply& reply) {
     co_return fail(Code::kInvalid, "a group has {} to {} members; name all that it is to have",
                    least, kGroupVotersMax);
   CO_TRY_VOID(check_key_of_move(keys, group->voters, wanted.voters));
-  reply.add_plan(fmt::format("group {} is on {}, and moves to {}; new members get its {} first",
-                             wanted.group, names(group->voters), names(wanted.voters),
-                             counted(group->rows, "row")));
+  reply.plan.push_back(
+      fmt::format("group {} is on {}, and moves to {}; new members get its {} first", wanted.group,
+                  names(group->voters), names(wanted.voters), counted(group->rows, "row")));
   if (const auto exposure = now.sites.exposure(node_ids(wanted.voters), node_ids(now.servers)))
-    reply.add_plan(
+    reply.plan.push_back(
         fmt::format("warning: group {} then stops if {} fails", wanted.group, exposure->domain));
-  if (request.dry_run()) co_return Result<void>();
+  if (request.dry_run) co_return Result<void>();
   co_return co_await move(std::move(wanted));
 }
 
 Task<Result<void>> GroupBalancer::switch_automatic(Request request, Reply& reply) {
-  const bool on = request.action() == Request::AUTO_ON;
-  reply.add_plan(
+  const bool on = request.action == Request::Action::kAutoOn;
+  reply.plan.push_back(
       on ? fmt::format("a group splits at {} rows or {} requests a second, and groups move "
                        "to fixed sets of servers in different zones, one change at a time",
                        options_.split_rows, options_.split_load)
          : "groups split and move only when you say so, or when a member is removed");
   if (on)
-    reply.add_plan(
+    reply.plan.push_back(
         fmt::format("a member that is unresponsive for {} is replaced in its groups",
                     seconds_in_words(static_cast<uint64_t>(to_ms(options_.replace_after) / 1000))));
   if (on && !directory_.partitioned())
-    reply.add_plan("after the first split, clients of earlier releases are refused");
-  if (request.dry_run()) co_return Result<void>();
+    reply.plan.push_back("after the first split, clients of earlier releases are refused");
+  if (request.dry_run) co_return Result<void>();
   chosen_.reset();  // the operator may have moved groups since the sets were chosen
   co_return co_await root_.participant.take_step(metadata::SetAutomatic{on});
 }

@@ -9,14 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/proto/messages.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/membership/survival.h"
 #include "nodes/metadata/partition/member_plan.h"
-
-namespace dogfs::proto {
-class ChangeGroupsReply;
-class ChangeGroupsRequest;
-}  // namespace dogfs::proto
 
 namespace dogfs::nodes {
 

@@ -9,6 +9,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/partition/group_import.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/proto/group_news.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/repair/rows.h"
@@ -93,7 +94,7 @@ Task<> GroupReplica::drive(Nursery& children) {
   children.spawn(held_blocks.run());
   children.spawn(requests.run(children));
   // A cluster with one group has no transactions.
-  while (!group.state().tables().partitioned()) co_await group.stepped().wait();
+  while (!group.state().tables().local().partitioned()) co_await group.stepped().wait();
   children.spawn(participant.run(children));
   children.spawn(reader.run(children));
   co_await coordinator.run(children);
@@ -136,16 +137,16 @@ proto::GroupStatus GroupReplica::status() {
     counted_at_ += since;
   }
   proto::GroupStatus status;
-  status.set_group(group.id().value);
-  status.set_last_slot(tables.group().slots.last);
-  status.set_available(true);
-  status.set_rows(tables.rows().size());
-  status.set_memory_bytes(tables.row_bytes());
-  status.set_load(load_);
-  status.set_files(tables.counters().files);
-  status.set_shared_directories(tables.shared_directories());
+  status.id = group.id();
+  status.last_slot = tables.local().slots().last;
+  status.available = true;
+  status.rows = tables.local().tree().size();
+  status.memory_bytes = tables.local().row_bytes();
+  status.load = load_;
+  status.files = tables.local().counters().files;
+  status.shared_directories = tables.local().groups().shared_directories();
   describe_sums(tables, status);
-  status.set_refused_outcomes(static_cast<uint32_t>(coordinator.refused_outcomes()));
+  status.refused_outcomes = static_cast<uint32_t>(coordinator.refused_outcomes());
   describe_members(status);
   describe_blocks(status);
   return status;
@@ -155,24 +156,24 @@ void GroupReplica::describe_members(proto::GroupStatus& status) const {
   const raft::Core& core = group.host().core();
   const raft::Configuration& now = core.configuration();
   const raft::Membership wanted = raft::membership_of(now);
-  status.set_leader(core.self().node.value);
-  status.set_term(core.term().value);
-  status.set_moving(now.joint() || wanted.voters != now.voters ||
-                    now != core.log().configuration_at(core.commit()) ||
-                    group.state().tables().group().unconfirmed);
+  status.leader = core.self().node;
+  status.term = core.term();
+  status.moving = now.joint() || wanted.voters != now.voters ||
+                  now != core.log().configuration_at(core.commit()) ||
+                  group.state().tables().local().group().unconfirmed;
   // A leader of an earlier version could not bring a group back to a tombstone.
-  if (!status.moving() && now.learners.empty() &&
+  if (!status.moving && now.learners.empty() &&
       group.state().tables().settings().settings.cluster_version >= metadata::kLocalGroupsVersion)
-    status.set_settled_at(core.commit().value);
+    status.settled_at = core.commit();
   for (const raft::Member& voter : wanted.voters) {
-    proto::GroupMember& row = *status.add_members();
-    row.set_node(voter.node.value);
-    row.set_store(voter.store.value);
+    proto::GroupVoter& row = status.voters.emplace_back();
+    row.node = voter.node;
+    row.store = voter.store;
     if (const auto* node = shared_.root.state().cluster_map().find(voter.node)) {
-      row.set_name(node->name);
-      row.set_zone(node->zone);
+      row.name = node->name;
+      row.zone = node->zone;
     }
-    if (voter != core.self() && !core.is_heard(voter)) status.add_silent_members(voter.node.value);
+    if (voter != core.self() && !core.is_heard(voter)) status.silent_members.push_back(voter.node);
   }
 }
 
@@ -181,44 +182,36 @@ void GroupReplica::describe_blocks(proto::GroupStatus& status) const {
   proto::RepairReport report = repair.report();
   report.absences.clear();
   report.rollback = rollback.own_evidence();
-  proto::encode(report, *status.mutable_repair());
-  for (const std::string& path : unreadable_files.paths())
-    status.mutable_repair()->add_unreadable_files(path);
-  for (const BlockId block : repair.unreadable()) status.add_unreadable_blocks(block.value);
-  status.set_rollback_seen(rollback.seen().value);
-  status.set_map_version(map.version().value);
-  status.set_wants_heartbeats(chunk_work.wants_heartbeats() || reports.any_wanted());
-  status.set_has_urgent_repairs(repair.has_urgent());
-  for (const auto& [node, changed] : repair.unneeded()) {
-    proto::UnneededServer& row = *status.add_unneeded();
-    row.set_node(node.value);
-    row.set_changed(changed.value);
-  }
+  report.unreadable_files = unreadable_files.paths();
+  status.repair = std::move(report);
+  for (const BlockId block : repair.unreadable()) status.unreadable_blocks.push_back(block);
+  status.rollback_seen = rollback.seen().value;
+  status.map_version = map.version();
+  status.wants_heartbeats = chunk_work.wants_heartbeats() || reports.any_wanted();
+  status.has_urgent_repairs = repair.has_urgent();
+  for (const auto& [node, changed] : repair.unneeded()) status.unneeded.push_back({node, changed});
   for (const auto& [id, node] : map.nodes()) {
     const proto::FreeingReport freeing = deletion.freeing(id);
-    if (freeing == proto::FreeingReport()) continue;
-    proto::ServerDisks& row = *status.add_freeing();
-    row.set_node(id.value);
-    proto::encode(freeing, *row.mutable_freeing());
+    if (freeing != proto::FreeingReport()) status.freeing.push_back({id, freeing});
   }
 }
 
 void GroupReplica::hear(const proto::GroupNews& news) {
-  rollback.hear_of_root(news.rollback(), shared_.root.state().settings().incarnation);
+  rollback.hear_of_root(news.rollback, shared_.root.state().settings().incarnation);
   repair.hold(!rollback.trusted());
-  repair.give_way(std::ranges::any_of(news.groups(), [this](const proto::GroupStatus& other) {
-    return other.available() && other.has_urgent_repairs() && other.group() != group.id().value;
+  repair.give_way(std::ranges::any_of(news.groups, [this](const proto::GroupStatus& other) {
+    return other.available && other.has_urgent_repairs && other.id != group.id();
   }));
   std::set<BlockId> unreadable;
   if (group.leading())
-    for (const uint64_t block : news.unreadable_blocks()) unreadable.emplace(block);
+    unreadable.insert(news.unreadable_blocks.begin(), news.unreadable_blocks.end());
   unreadable_files.hear_of_all_groups(std::move(unreadable));
-  for (const proto::ChunkServerNews& server : news.servers()) {
-    const NodeId node(server.node());
-    liveness.heard(node, std::chrono::milliseconds(server.silent_ms()));
-    if (server.capacity_bytes() > 0)
-      repair.heard(node, {server.capacity_bytes(), server.used_bytes()}, server.serves_clients(),
-                   server.repair_bytes_per_second());
+  for (const proto::ChunkServerNews& server : news.servers) {
+    const NodeId node = server.node;
+    liveness.heard(node, std::chrono::milliseconds(server.silent_ms));
+    if (server.capacity_bytes > 0)
+      repair.heard(node, {server.capacity_bytes, server.used_bytes}, server.serves_clients,
+                   server.repair_bytes_per_second);
   }
 }
 
@@ -250,11 +243,17 @@ Task<Result<std::string>> GroupReplica::answer(proto::GroupRequest request) {
   }
   CO_TRY_VOID(co_await group.host().read_barrier());
   switch (request.call_case()) {
-    case Request::kStatus: co_return status().SerializeAsString();
-    case Request::kHeartbeat: co_return co_await relayed_heartbeat(request.heartbeat());
+    case Request::kStatus: co_return to_wire(status());
+    case Request::kHeartbeat: {
+      proto::HeartbeatRequest heartbeat;
+      CO_TRY_VOID(from_wire(request.heartbeat(), heartbeat));
+      co_return co_await relayed_heartbeat(std::move(heartbeat));
+    }
     case Request::kShardReport: {
-      CO_TRY(reply, co_await chunk_work.compare_page(request.shard_report()));
-      co_return reply.SerializeAsString();
+      proto::ShardReportRequest page;
+      CO_TRY_VOID(from_wire(request.shard_report(), page));
+      CO_TRY(reply, co_await chunk_work.compare_page(std::move(page)));
+      co_return to_wire(reply);
     }
     case Request::kBlockRows: co_return co_await block_rows(request.block_rows());
     case Request::kExportPart: {
@@ -291,8 +290,8 @@ Task<Result<std::string>> GroupReplica::relayed_heartbeat(proto::HeartbeatReques
   CO_TRY_VOID(co_await chunk_work.hear(request));
   proto::HeartbeatReply reply;
   co_await chunk_work.answer(request, reply);
-  reply.set_report_wanted(reports.take_wanted(NodeId(request.node()), false));
-  co_return reply.SerializeAsString();
+  reply.report_wanted = reports.take_wanted(request.node, false);
+  co_return to_wire(reply);
 }
 
 // With an older map the group could still place shards on a server that is being emptied.
@@ -306,7 +305,7 @@ Task<Result<std::string>> GroupReplica::block_rows(proto::BlockRowsRequest reque
   };
   reply.set_next(
       repair::visit_blocks(group.state(), BlockId(request.after()), group.budget(), add).value);
-  reply.set_last_slot(group.state().tables().group().slots.last);
+  reply.set_last_slot(group.state().tables().local().slots().last);
   co_return reply.SerializeAsString();
 }
 

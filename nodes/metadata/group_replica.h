@@ -3,6 +3,7 @@
 // coordinator and participant of transactions, and the answers to clients and to other groups'
 // leaders. Owned by the ReplicaRouter; one thread.
 
+#include "core/proto/messages.h"
 #include "nodes/metadata/leader/adoption.h"
 #include "nodes/metadata/leader/append_tasks.h"
 #include "nodes/metadata/leader/chunk_work.h"
@@ -33,9 +34,7 @@
 
 namespace dogfs::proto {
 class BlockRowsRequest;
-class GroupNews;
 class GroupRequest;
-class GroupStatus;
 class MoveGroupRequest;
 }  // namespace dogfs::proto
 

@@ -4,7 +4,7 @@
 
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
-#include "core/proto/metadata.pb.h"
+#include "core/proto/group_news.h"
 #include "core/rpc/server.h"
 #include "core/rpc/telemetry_calls.h"
 #include "nodes/metadata/chunk_call_service.h"

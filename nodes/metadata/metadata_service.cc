@@ -6,8 +6,9 @@
 #include "core/namespace/store/tables.h"
 #include "core/placement/failure_domains.h"
 #include "core/placement/reserve.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/echo.h"
@@ -92,47 +93,45 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   if (parts_.group.leading() && !request.only_own()) co_await parts_.others.survey();
   const raft::Core& core = parts_.group.host().core();
   proto::MetadataStatusReply reply;
-  reply.set_node(core.self().node.value);
-  reply.set_store(core.self().store.value);
-  reply.set_role(std::string(raft::role_name(core.role())));
-  reply.set_term(core.term().value);
-  reply.mutable_leader()->set_leader(core.leader().node.value);
-  reply.mutable_leader()->set_address(parts_.peers.address(core.leader().node).to_string());
-  reply.set_commit(core.commit().value);
-  reply.set_applied(parts_.group.host().applied().value);
-  reply.set_last(core.last().index.value);
-  reply.set_snapshot(core.log().snapshot().last.index.value);
-  reply.set_cluster(cluster_.value);
-  reply.set_memory_bytes(parts_.memory.own().resident_bytes);
-  reply.set_memory_needed_bytes(parts_.memory.own().needed_bytes);
-  reply.set_memory_limit_bytes(parts_.memory.own().limit_bytes);
-  reply.set_overloaded(server_->is_overloaded());
-  reply.set_security(static_cast<uint32_t>(parts_.trust.state().mode));
-  reply.set_joint(core.configuration().joint());
+  reply.node = core.self().node;
+  reply.store = core.self().store;
+  reply.role = std::string(raft::role_name(core.role()));
+  reply.term = core.term();
+  reply.leader = {core.leader().node, parts_.peers.address(core.leader().node).to_string()};
+  reply.commit = core.commit();
+  reply.applied = parts_.group.host().applied();
+  reply.last = core.last().index;
+  reply.snapshot = core.log().snapshot().last.index;
+  reply.cluster = cluster_;
+  reply.memory_bytes = parts_.memory.own().resident_bytes;
+  reply.memory_needed_bytes = parts_.memory.own().needed_bytes;
+  reply.memory_limit_bytes = parts_.memory.own().limit_bytes;
+  reply.overloaded = server_->is_overloaded();
+  reply.security = parts_.trust.state().mode;
+  reply.joint = core.configuration().joint();
   if (const auto* self = parts_.group.state().cluster_map().find(core.self().node)) {
-    reply.set_name(self->name);
-    reply.set_address(self->address);
+    reply.name = self->name;
+    reply.address = self->address;
   }
-  for (const auto& member : core.configuration().members()) describe(member, *reply.add_members());
+  for (const auto& member : core.configuration().members())
+    describe(member, reply.members.emplace_back());
   parts_.keys.describe(call.peer.principal.role, reply);
   if (parts_.group.leading() && !request.only_own()) {
     describe_disks(reply);
     for (const Address& gateway : parts_.root_keys.cut_off_gateways())
-      reply.add_cut_off_gateways(gateway.to_string());
+      reply.cut_off_gateways.push_back(gateway.to_string());
     const trust::Role role = call.peer.principal.role;
     const bool sees_paths = role == trust::Role::kUnchecked || rights::kOperators.has(role);
     proto::RepairReport report = parts_.repair.report();
     report.rollback = parts_.rollback.evidence();
     report.unreadable_files = parts_.unreadable_files.paths();
     parts_.others.add_to(report);
-    proto::encode(report, *reply.mutable_repair());
-    if (sees_paths)
-      for (const std::string& path : report.unreadable_files)
-        reply.mutable_repair()->add_unreadable_files(path);
-    if (parts_.group.state().tables().partitioned())
+    if (!sees_paths) report.unreadable_files.clear();
+    reply.repair = std::move(report);
+    if (parts_.group.state().tables().local().partitioned())
       for (proto::GroupStatus& status : parts_.others.statuses()) {
-        if (!sees_paths) status.clear_directories();
-        *reply.add_groups() = std::move(status);
+        if (!sees_paths) status.directories = {};
+        reply.groups.push_back(std::move(status));
       }
   }
   co_return rpc::Reply{rpc::serialize(reply), {}};
@@ -142,45 +141,43 @@ void MetadataService::describe_disks(proto::MetadataStatusReply& reply) const {
   for (const auto& [id, disks] : disks_) {
     const auto* node = parts_.group.state().cluster_map().find(id);
     if (node == nullptr || node->state == placement::NodeState::kGone) continue;
-    auto& row = *reply.add_disks();
-    proto::encode(disks, row);
-    row.set_dead(parts_.liveness.dead(id));
+    auto& row = reply.disks.emplace_back(disks);
+    row.dead = parts_.liveness.dead(id);
     parts_.slow.describe(row);
-    row.set_unchecked(parts_.reports.unchecked(id));
-    proto::FreeingReport freeing = parts_.deletion.freeing(id);
-    parts_.others.add_to(freeing, id);
-    proto::encode(freeing, *row.mutable_freeing());
+    row.unchecked = parts_.reports.unchecked(id);
+    row.freeing = parts_.deletion.freeing(id);
+    parts_.others.add_to(row.freeing, id);
   }
 }
 
 void MetadataService::describe(const raft::Member& member, proto::MemberStatus& row) const {
   const RaftHost& host = parts_.group.host();
   const raft::Core& core = host.core();
-  row.set_node(member.node.value);
-  row.set_store(member.store.value);
-  row.set_voter(core.configuration().is_voter(member));
-  row.set_part(std::string(raft::part_name(core.configuration(), member)));
+  row.node = member.node;
+  row.store = member.store;
+  row.voter = core.configuration().is_voter(member);
+  row.part = std::string(raft::part_name(core.configuration(), member));
   if (const auto* node = parts_.group.state().cluster_map().find(member.node)) {
-    row.set_name(node->name);
-    row.set_address(node->address);
+    row.name = node->name;
+    row.address = node->address;
   }
   if (core.followers() == nullptr) return;
-  row.set_heard(core.is_heard(member));
-  row.set_short_of_space(core.is_short_of_space(member));
+  row.heard = core.is_heard(member);
+  row.short_of_space = core.is_short_of_space(member);
   const MemoryReading memory = parts_.memory.of(member);
-  row.set_memory_bytes(memory.resident_bytes);
-  row.set_memory_needed_bytes(memory.needed_bytes);
-  row.set_memory_limit_bytes(memory.limit_bytes);
-  row.set_overloaded(member == core.self() ? server_->is_overloaded()
-                                           : parts_.memory.is_overloaded(member));
-  if (member == core.self()) row.set_match(core.durable().value);
+  row.memory_bytes = memory.resident_bytes;
+  row.memory_needed_bytes = memory.needed_bytes;
+  row.memory_limit_bytes = memory.limit_bytes;
+  row.overloaded =
+      member == core.self() ? server_->is_overloaded() : parts_.memory.is_overloaded(member);
+  if (member == core.self()) row.match = core.durable();
   const auto progress = core.followers()->find(member);
   if (progress == core.followers()->end()) return;
-  row.set_match(progress->second.match().value);
-  row.set_progress(std::string(raft::progress_state_name(progress->second.state())));
+  row.match = progress->second.match();
+  row.progress = std::string(raft::progress_state_name(progress->second.state()));
   if (host.sending().to != member) return;
-  row.set_snapshot_sent(host.sending().sent);
-  row.set_snapshot_bytes(host.sending().bytes);
+  row.snapshot_sent = host.sending().sent;
+  row.snapshot_bytes = host.sending().bytes;
 }
 
 Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
@@ -188,9 +185,9 @@ Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!parts_.group.leading()) co_return redirect();
   CO_TRY_VOID(co_await parts_.trust.check_registration(call.peer, request, parts_.liveness));
-  const bool blank = request.node() == 0;
+  const bool blank = !request.node;
   CO_TRY_VOID(co_await parts_.rollback.hear(
-      {.node = NodeId(request.node()), .incarnation = {}, .furthest = {}, .blocks = {}}));
+      {.node = request.node, .incarnation = {}, .furthest = {}, .blocks = {}}));
   // It might get the id of a server that joined after the copy was made.
   if (blank && !parts_.rollback.evidence().empty())
     co_return fail(Code::kUnavailable,
@@ -198,33 +195,33 @@ Task<Result<rpc::Reply>> MetadataService::register_node(rpc::Call call) {
   auto reply = co_await register_chunk_server(parts_.group, parts_.liveness, request);
   if (!reply && reply.error().is(Code::kNotLeader)) co_return redirect();
   if (!reply) co_return fail(reply.error());
-  if (placement::is_loopback_address(request.address()) &&
+  if (placement::is_loopback_address(request.address) &&
       !placement::is_loopback_address(call.peer.address.to_string()))
     parts_.env.log().warning(
         "{} calls from {} and advertises {}, which no other machine can reach; check its --listen "
         "and --advertise",
-        request.name(), call.peer.address.host, request.address());
-  parts_.reports.set_unchecked(NodeId(reply->node()), true);
-  if (blank) parts_.rollback.joined(NodeId(reply->node()));
-  CO_TRY_VOID(co_await parts_.trust.confirm(call.peer.principal, NodeId(reply->node())));
+        request.name, call.peer.address.host, request.address);
+  parts_.reports.set_unchecked(reply->node, true);
+  if (blank) parts_.rollback.joined(reply->node);
+  CO_TRY_VOID(co_await parts_.trust.confirm(call.peer.principal, reply->node));
   CO_TRY_VOID(co_await parts_.trust.renew_after_lost_disk(std::move(request)));
-  reply->set_trust_stamp(parts_.env.trust()->stamp());
-  co_return leader_reply(parts_.group.host().applied(), reply->SerializeAsString());
+  reply->trust_stamp = parts_.env.trust()->stamp();
+  co_return leader_reply(parts_.group.host().applied(), to_wire(*reply));
 }
 
 Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
   proto::HeartbeatRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!parts_.group.leading()) co_return redirect();
-  CO_TRY_VOID(parts_.trust.check_sender(call.peer, NodeId(request.node())));
-  const NodeId node(request.node());
+  CO_TRY_VOID(parts_.trust.check_sender(call.peer, request.node));
+  const NodeId node = request.node;
   const placement::Node* known = parts_.group.state().cluster_map().find(node);
   if (known != nullptr) CO_TRY_VOID(order_.admit(request));
-  if (known == nullptr || known->store.value == request.store()) {
+  if (known == nullptr || known->store == request.store) {
     CO_TRY_VOID(co_await parts_.chunk_work.hear(request));
     known = parts_.group.state().cluster_map().find(node);
   }
-  const bool registered = known != nullptr && known->store.value == request.store();
+  const bool registered = known != nullptr && known->store == request.store;
   // Both refusals below cost a report of all shards, so they must not rest on an old map.
   if ((!registered || known->state == placement::NodeState::kGone) && !parts_.group.is_current())
     co_return fail(Code::kUnavailable, "the leader is new and does not know all servers yet");
@@ -246,56 +243,56 @@ Task<Result<rpc::Reply>> MetadataService::heartbeat(rpc::Call call) {
     co_await exchange_work(request, reply);
   }
   parts_.slow.answer(node, reply);
-  if (const auto mark = parts_.chunk_work.vouched_mark()) *reply.mutable_applied() = *mark;
-  reply.set_cluster_version(parts_.group.state().settings().cluster_version);
-  reply.set_trust_stamp(parts_.env.trust()->stamp());
-  reply.set_report_wanted(parts_.reports.take_wanted(node) || reply.report_wanted());
+  reply.applied = parts_.chunk_work.vouched_mark();
+  reply.cluster_version = parts_.group.state().settings().cluster_version;
+  reply.trust_stamp = parts_.env.trust()->stamp();
+  reply.report_wanted = parts_.reports.take_wanted(node) || reply.report_wanted;
   const auto& map = parts_.group.state().cluster_map();
-  if (map.version() != MapVersion(request.map_version()))
-    proto::encode(map.changes_since(MapVersion(request.map_version())), *reply.mutable_map());
-  co_return leader_reply(parts_.group.host().applied(), reply.SerializeAsString());
+  if (map.version() != request.map_version) reply.map = map.changes_since(request.map_version);
+  co_return leader_reply(parts_.group.host().applied(), to_wire(reply));
 }
 
 // With one group, or before cluster version 14, the heartbeat carries the work of all groups.
 Task<> MetadataService::exchange_work(proto::HeartbeatRequest request,
                                       proto::HeartbeatReply& reply) {
-  const auto verdicts = static_cast<uint32_t>(request.verdicts_size());
+  const auto verdicts = static_cast<uint32_t>(request.verdicts.size());
   OtherGroups::Parts of_others = parts_.others.take_parts(request);
   co_await parts_.chunk_work.answer(request, reply);
-  const bool own_recorded = std::cmp_equal(reply.verdicts_recorded(), request.verdicts_size());
+  const bool own_recorded = std::cmp_equal(reply.verdicts_recorded, request.verdicts.size());
   const bool recorded = co_await parts_.others.relay(std::move(of_others), reply) && own_recorded;
-  reply.set_verdicts_recorded(recorded ? verdicts : 0);
+  reply.verdicts_recorded = recorded ? verdicts : 0;
 }
 
 void MetadataService::note(const placement::Node& node, const proto::HeartbeatRequest& request) {
   const NodeId id = node.id;
   parts_.liveness.heard(id);
   parts_.slow.hear(node, request);
-  parts_.reports.set_unchecked(id, request.report_due() || request.doubts() > 0);
-  if (request.has_reported())
-    parts_.reports.add_whole(id, request.reported().missing(), request.reported().unknown());
+  parts_.reports.set_unchecked(id, request.report_due || request.doubts > 0);
+  if (request.reported)
+    parts_.reports.add_whole(id, request.reported->missing, request.reported->unknown);
   const proto::DiskTotals space = proto::disk_totals(request);
-  parts_.repair.heard(id, {space.capacity_bytes, space.used_bytes}, request.serves_clients(),
-                      request.repair_bytes_per_second());
-  disks_[id] = {id, node.name, proto::disk_reports(request), proto::decode(request.compacted())};
-  disks_[id].overloaded = request.overloaded();
-  parts_.liveness.note_round_trip(NodeId(request.node()),
-                                  std::chrono::microseconds(request.leader_round_trip_us()));
-  if (request.wall_seconds() != 0)
+  parts_.repair.heard(id, {space.capacity_bytes, space.used_bytes}, request.serves_clients,
+                      request.repair_bytes_per_second);
+  disks_[id] = {id, node.name, proto::disk_reports(request),
+                request.compacted.value_or(proto::CompactionReport())};
+  disks_[id].overloaded = request.overloaded;
+  parts_.liveness.note_round_trip(request.node,
+                                  std::chrono::microseconds(request.leader_round_trip_us));
+  if (request.wall_seconds != 0)
     disks_[id].clock_ahead_seconds =
-        static_cast<int32_t>(request.wall_seconds() - proto::wall_seconds(parts_.env.wall_now()));
+        static_cast<int32_t>(request.wall_seconds - proto::wall_seconds(parts_.env.wall_now()));
 }
 
 Task<Result<rpc::Reply>> MetadataService::shard_report(rpc::Call call) {
   proto::ShardReportRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
   if (!parts_.group.leading()) co_return redirect();
-  CO_TRY_VOID(parts_.trust.check_sender(call.peer, NodeId(request.node())));
-  const NodeId node(request.node());
+  CO_TRY_VOID(parts_.trust.check_sender(call.peer, request.node));
+  const NodeId node = request.node;
   CO_TRY(reply, co_await parts_.others.compare_page(request));
-  const bool whole = request.last() && reply.checked() == 0;
-  parts_.reports.add(node, request.report(), reply.missing(), reply.unknown(), whole);
-  co_return leader_reply(parts_.group.host().applied(), reply.SerializeAsString());
+  const bool whole = request.last && !reply.checked;
+  parts_.reports.add(node, request.report, reply.missing, reply.unknown, whole);
+  co_return leader_reply(parts_.group.host().applied(), to_wire(reply));
 }
 
 }  // namespace dogfs::nodes

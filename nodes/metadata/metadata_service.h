@@ -6,6 +6,7 @@
 #include <map>
 
 #include "core/proto/cluster_codec.h"
+#include "core/proto/messages.h"
 #include "core/rpc/server.h"
 #include "nodes/metadata/leader/deletion.h"
 #include "nodes/metadata/leader/liveness.h"
@@ -15,11 +16,8 @@
 #include "nodes/metadata/state/metadata_group.h"
 
 namespace dogfs::proto {
-class HeartbeatReply;
-class HeartbeatRequest;
-class MemberStatus;
-class MetadataStatusReply;
-}  // namespace dogfs::proto
+struct MemberStatus;
+}
 
 namespace dogfs::nodes {
 

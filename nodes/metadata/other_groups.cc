@@ -5,6 +5,7 @@
 
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
+#include "core/proto/group_news.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/group_replica.h"
@@ -20,7 +21,7 @@ constexpr Duration kRelayLimit =
     waits::kInsideHeartbeat;  // a chunk server's next heartbeat waits for it
 constexpr Duration kGroupPageLimit = waits::kDiskAnswer;
 constexpr size_t kUnreadableBlocksToldMax = 2000;
-constexpr int kDirectoriesNamedMax = 20;
+constexpr size_t kDirectoriesNamedMax = 20;
 constexpr size_t kDirectoriesLookedAtMax = 10'000;
 
 template <class Message>
@@ -59,10 +60,10 @@ template <class Rows, class PartOf>
 void deal_out(Rows& rows, const GroupDirectory& directory, const PartOf& part_of) {
   Rows own;
   for (auto& row : rows) {
-    const GroupId group = directory.group_of(slot_of(BlockId(row.block())));
-    *(group == kRootGroup ? own : part_of(group)).Add() = std::move(row);
+    const GroupId group = directory.group_of(slot_of(row.block));
+    (group == kRootGroup ? own : part_of(group)).push_back(std::move(row));
   }
-  rows.Swap(&own);
+  rows = std::move(own);
 }
 
 }  // namespace
@@ -83,7 +84,7 @@ OtherGroups::OtherGroups(Env& env, GroupReplica& root, GroupDirectory& directory
 
 std::vector<GroupId> OtherGroups::others() const {
   if (!directory_.partitioned()) return {};
-  directory_.learn(root_.group.state().tables().group().slots);
+  directory_.learn(root_.group.state().tables().local().slots());
   std::vector<GroupId> groups = directory_.groups();
   groups.erase(groups.begin());
   return groups;
@@ -93,44 +94,44 @@ std::vector<GroupId> OtherGroups::others() const {
 
 void OtherGroups::take(const proto::GroupStatus& status) {
   directory_.note(status);
-  if (status.group() != 0 && !status.repair().rollback().empty())
-    root_.rollback.hear_of_group(status.repair().rollback(),
-                                 Incarnation(static_cast<uint16_t>(status.rollback_seen())));
+  if (status.id != kRootGroup && status.repair && !status.repair->rollback.empty())
+    root_.rollback.hear_of_group(status.repair->rollback,
+                                 Incarnation(static_cast<uint16_t>(status.rollback_seen)));
 }
 
 proto::GroupNews OtherGroups::answer_news(const proto::GroupNews& news) {
   if (std::exchange(term_, root_.group.term()) != root_.group.term()) directory_.restart_patience();
-  for (const proto::GroupStatus& status : news.groups()) take(status);
+  for (const proto::GroupStatus& status : news.groups) take(status);
   proto::GroupNews answer;
   bool urgent_elsewhere = false;
   for (const GroupId group : directory_.groups()) {
     const proto::GroupStatus status = directory_.status(group);
-    proto::GroupStatus& row = *answer.add_groups();
-    row.set_group(status.group());
-    row.set_last_slot(status.last_slot());
-    row.set_available(status.available());
-    row.set_term(status.term());
-    row.set_moving(status.moving());
-    row.set_settled_at(status.settled_at());
-    row.set_has_urgent_repairs(status.has_urgent_repairs());
-    for (const proto::GroupMember& member : status.members())
-      if (group != kRootGroup) row.add_members()->set_node(member.node());
-    urgent_elsewhere |= group != kRootGroup && status.available() && status.has_urgent_repairs();
+    proto::GroupStatus& row = answer.groups.emplace_back();
+    row.id = status.id;
+    row.last_slot = status.last_slot;
+    row.available = status.available;
+    row.term = status.term;
+    row.moving = status.moving;
+    row.settled_at = status.settled_at;
+    row.has_urgent_repairs = status.has_urgent_repairs;
+    for (const proto::GroupVoter& member : status.voters)
+      if (group != kRootGroup) row.voters.push_back({.node = member.node});
+    urgent_elsewhere |= group != kRootGroup && status.available && status.has_urgent_repairs;
   }
   root_.repair.give_way(urgent_elsewhere);
-  if (news.groups().empty()) return answer;
-  answer.set_rollback(root_.rollback.evidence());
+  if (news.groups.empty()) return answer;
+  answer.rollback = root_.rollback.evidence();
   share_unreadable_blocks(answer);
   for (const auto& [id, node] : root_.group.state().cluster_map().nodes()) {
     if (node.kind != placement::NodeKind::kChunk) continue;
-    proto::ChunkServerNews& row = *answer.add_servers();
-    row.set_node(id.value);
-    row.set_silent_ms(static_cast<uint64_t>(to_ms(root_.liveness.silence(id))));
+    proto::ChunkServerNews& row = answer.servers.emplace_back();
+    row.node = id;
+    row.silent_ms = static_cast<uint64_t>(to_ms(root_.liveness.silence(id)));
     const Repair::Heard heard = root_.repair.heard_of(id);
-    row.set_capacity_bytes(heard.space.capacity_bytes);
-    row.set_used_bytes(heard.space.used_bytes);
-    row.set_serves_clients(heard.serves_clients);
-    row.set_repair_bytes_per_second(root_.repair.bytes_per_second(id));
+    row.capacity_bytes = heard.space.capacity_bytes;
+    row.used_bytes = heard.space.used_bytes;
+    row.serves_clients = heard.serves_clients;
+    row.repair_bytes_per_second = root_.repair.bytes_per_second(id);
   }
   return answer;
 }
@@ -138,9 +139,9 @@ proto::GroupNews OtherGroups::answer_news(const proto::GroupNews& news) {
 void OtherGroups::share_unreadable_blocks(proto::GroupNews& answer) {
   std::set<BlockId> blocks = root_.repair.unreadable();
   for (const GroupId group : others())
-    for (const uint64_t block : directory_.last_status(group).unreadable_blocks())
+    for (const BlockId block : directory_.last_status(group).unreadable_blocks)
       if (blocks.size() < kUnreadableBlocksToldMax) blocks.emplace(block);
-  for (const BlockId block : blocks) answer.add_unreadable_blocks(block.value);
+  for (const BlockId block : blocks) answer.unreadable_blocks.push_back(block);
   root_.unreadable_files.hear_of_all_groups(std::move(blocks));
 }
 
@@ -176,32 +177,31 @@ std::vector<proto::GroupStatus> OtherGroups::statuses() const {
   std::vector<proto::GroupStatus> all{root_.status()};
   for (const GroupId group : others()) all.push_back(directory_.status(group));
   for (proto::GroupStatus& status : all) {
-    status.clear_counters();
-    status.clear_all_counters();
-    status.clear_space();
-    status.clear_repair();
-    status.clear_unreadable_blocks();
-    status.clear_unneeded();
-    status.clear_freeing();
-    if (!status.available()) name_directories(status);
+    status.counters.clear();
+    status.all_counters = {};
+    status.space = {};
+    status.repair = {};
+    status.unreadable_blocks = {};
+    status.unneeded = {};
+    status.freeing = {};
+    if (!status.available) name_directories(status);
     // The GroupBalancer is about to replace a member that has left the root group.
-    for (const proto::GroupMember& member : status.members())
-      if (!servers.contains({NodeId(member.node()), StoreId(member.store())}))
-        status.set_moving(true);
+    for (const proto::GroupVoter& member : status.voters)
+      if (!servers.contains({member.node, member.store})) status.moving = true;
   }
   return all;
 }
 
 void OtherGroups::name_directories(proto::GroupStatus& status) const {
   const metadata::Tables& tables = root_.group.state().tables();
-  const metadata::SlotRange slots{static_cast<uint16_t>(status.group()),
-                                  static_cast<uint16_t>(status.last_slot())};
+  const metadata::SlotRange slots{static_cast<uint16_t>(status.id.value),
+                                  static_cast<uint16_t>(status.last_slot)};
   auto entry = tables.next_entry(metadata::kRootDirectory, "");
   for (size_t i = 0; entry && i < kDirectoriesLookedAtMax; ++i) {
-    const metadata::SharedDirectory* shared = tables.shared(entry->dentry.id);
+    const metadata::SharedDirectory* shared = tables.local().shared(entry->dentry.id);
     if (shared != nullptr && shared->scope.meets(slots) && !entry->name.starts_with('.'))
-      status.add_directories("/" + entry->name);
-    if (status.directories_size() == kDirectoriesNamedMax) return;
+      status.directories.push_back("/" + entry->name);
+    if (status.directories.size() == kDirectoriesNamedMax) return;
     entry = tables.next_entry(metadata::kRootDirectory, entry->name);
   }
 }
@@ -215,16 +215,17 @@ void OtherGroups::add_to(proto::RepairReport& report) const {
   const MapVersion version = root_.group.state().cluster_map().version();
   for (const GroupId group : others()) {
     const proto::GroupStatus& told = directory_.last_status(group);
-    add_report(report, proto::decode(told.repair()));
-    const bool behind = told.map_version() < version.value && told.repair().blocks() == 0;
+    const proto::RepairReport part = told.repair.value_or(proto::RepairReport());
+    add_report(report, part);
+    const bool behind = told.map_version < version && part.blocks == 0;
     if (behind || !directory_.available(group)) report.surveyed = false;
   }
 }
 
 void OtherGroups::add_to(proto::FreeingReport& freeing, NodeId node) const {
   for (const GroupId group : others())
-    for (const proto::ServerDisks& row : directory_.last_status(group).freeing())
-      if (row.node() == node.value) freeing.add(proto::decode(row.freeing()));
+    for (const proto::ServerFreeing& row : directory_.last_status(group).freeing)
+      if (row.node == node) freeing.add(row.freeing);
 }
 
 bool OtherGroups::do_without(const placement::Node& node) const {
@@ -232,10 +233,9 @@ bool OtherGroups::do_without(const placement::Node& node) const {
   if (MUTANT("M316")) return true;
   return std::ranges::all_of(others(), [&](GroupId group) {
     const proto::GroupStatus& told = directory_.last_status(group);
-    return directory_.available(group) &&
-           told.last_slot() == directory_.status(group).last_slot() &&
-           std::ranges::any_of(told.unneeded(), [&](const proto::UnneededServer& row) {
-             return row.node() == node.id.value && row.changed() == node.changed.value;
+    return directory_.available(group) && told.last_slot == directory_.status(group).last_slot &&
+           std::ranges::any_of(told.unneeded, [&](const proto::UnneededServer& row) {
+             return row.node == node.id && row.changed == node.changed;
            });
   });
 }
@@ -244,11 +244,10 @@ Result<void> OtherGroups::check_members_follow() const {
   const raft::Configuration& servers = root_.group.host().core().configuration();
   for (const GroupId group : others()) {
     const proto::GroupStatus& told = directory_.last_status(group);
-    const auto stays = [&](const proto::GroupMember& member) {
-      return servers.contains({NodeId(member.node()), StoreId(member.store())});
+    const auto stays = [&](const proto::GroupVoter& member) {
+      return servers.contains({member.node, member.store});
     };
-    if (!directory_.available(group) || told.moving() ||
-        !std::ranges::all_of(told.members(), stays))
+    if (!directory_.available(group) || told.moving || !std::ranges::all_of(told.voters, stays))
       return fail(Code::kUnavailable,
                   "metadata group {} is moving, or has no leader; try again when `dogfs admin "
                   "groups` shows it at rest",
@@ -261,18 +260,18 @@ Result<void> OtherGroups::check_can_spare(const raft::Member& leaver) const {
   const raft::Core& core = root_.group.host().core();
   for (const GroupId group : others()) {
     const proto::GroupStatus& told = directory_.last_status(group);
-    bool has_it = told.members().empty();  // unknown members may include the leaver
-    int others_heard = 0;
-    for (const proto::GroupMember& row : told.members()) {
-      const raft::Member member{NodeId(row.node()), StoreId(row.store())};
+    bool has_it = told.voters.empty();  // unknown members may include the leaver
+    size_t others_heard = 0;
+    for (const proto::GroupVoter& row : told.voters) {
+      const raft::Member member{row.node, row.store};
       const bool heard =
           core.configuration().contains(member) && (member == core.self() || core.is_heard(member));
       has_it = has_it || member.node == leaver.node;
       others_heard += heard && member.node != leaver.node ? 1 : 0;
     }
     // With one or two members a group has no margin, and an operator's change moves it first.
-    const bool stays = others_heard > told.members_size() / 2 ||
-                       (told.members_size() < 3 && told.silent_members().empty());
+    const bool stays = others_heard > told.voters.size() / 2 ||
+                       (told.voters.size() < 3 && told.silent_members.empty());
     if (has_it && (!stays || !directory_.available(group)))
       return fail(Code::kPrecondition,
                   "metadata group {} has no majority without node {}; start its unresponsive "
@@ -288,22 +287,22 @@ OtherGroups::Parts OtherGroups::take_parts(proto::HeartbeatRequest& request) con
   Parts parts;
   const std::vector<GroupId> groups = others();
   if (groups.empty()) return parts;
-  deal_out(*request.mutable_deleted(), directory_,
-           [&](GroupId group) -> auto& { return *parts[group].mutable_deleted(); });
-  deal_out(*request.mutable_verdicts(), directory_,
-           [&](GroupId group) -> auto& { return *parts[group].mutable_verdicts(); });
+  deal_out(request.deleted, directory_,
+           [&](GroupId group) -> auto& { return parts[group].deleted; });
+  deal_out(request.verdicts, directory_,
+           [&](GroupId group) -> auto& { return parts[group].verdicts; });
   for (const GroupId group : groups) {
-    const bool idle = !directory_.last_status(group).wants_heartbeats() ||
+    const bool idle = !directory_.last_status(group).wants_heartbeats ||
                       !directory_.available(group) || !root_.rollback.trusted();
     if (idle && !parts.contains(group)) continue;
     proto::HeartbeatRequest& part = parts[group];
-    part.set_node(request.node());
-    part.set_report_due(request.report_due());
-    part.set_repair_trouble(request.repair_trouble());
-    *part.mutable_unsalvageable() = request.unsalvageable();
-    *part.mutable_latest_blocks() = request.latest_blocks();
-    *part.mutable_rewrites() = request.rewrites();
-    *part.mutable_working_on() = request.working_on();
+    part.node = request.node;
+    part.report_due = request.report_due;
+    part.repair_trouble = request.repair_trouble;
+    part.unsalvageable = request.unsalvageable;
+    part.latest_blocks = request.latest_blocks;
+    part.rewrites = request.rewrites;
+    part.working_on = request.working_on;
   }
   return parts;
 }
@@ -321,27 +320,25 @@ Task<bool> OtherGroups::relay(Parts parts, proto::HeartbeatReply& reply) {
 
 Task<> OtherGroups::relay_to(GroupId group, proto::HeartbeatRequest part,
                              proto::HeartbeatReply& reply, bool& recorded) {
-  const auto verdicts = static_cast<uint32_t>(part.verdicts_size());
+  const auto verdicts = static_cast<uint32_t>(part.verdicts.size());
   proto::GroupRequest request;
-  *request.mutable_heartbeat() = std::move(part);
+  request.set_heartbeat(to_wire(part));
   Result<proto::HeartbeatReply> answer = fail(Code::kUnavailable, "the group is silent");
   if (directory_.available(group))
     answer = parsed_answer<proto::HeartbeatReply>(
         group, co_await directory_.ask(group, std::move(request), kRelayLimit));
-  recorded = recorded && (answer ? answer->verdicts_recorded() : 0) == verdicts;
+  recorded = recorded && (answer ? answer->verdicts_recorded : 0) == verdicts;
   if (!answer) co_return;
-  answer->clear_verdicts_recorded();
-  if (!root_.rollback.trusted()) answer->clear_orders();
-  reply.MergeFrom(*answer);
+  if (!root_.rollback.trusted()) answer->orders = {};
+  reply.add_work_of(*answer);
 }
 
 Task<Result<proto::ShardReportReply>> OtherGroups::compare_page(proto::ShardReportRequest page) {
   const bool alone = others().empty();
-  const GroupId group =
-      alone ? kRootGroup : directory_.group_of(slot_of(BlockId(page.after() + 1)));
+  const GroupId group = alone ? kRootGroup : directory_.group_of(slot_of(page.after.next()));
   if (group == kRootGroup) co_return co_await root_.chunk_work.compare_page(std::move(page));
   proto::GroupRequest request;
-  *request.mutable_shard_report() = std::move(page);
+  request.set_shard_report(to_wire(page));
   co_return parsed_answer<proto::ShardReportReply>(
       group, co_await directory_.ask(group, std::move(request), kGroupPageLimit));
 }
@@ -350,7 +347,7 @@ Task<Result<proto::ShardReportReply>> OtherGroups::compare_page(proto::ShardRepo
 Task<Result<void>> OtherGroups::visit_blocks(repair::VisitBlock visit) {
   if (MUTANT("M316")) co_return Result<void>();
   const metadata::StateMachine& state = root_.group.state();
-  uint32_t first = uint32_t{state.tables().group().slots.last} + 1;
+  uint32_t first = uint32_t{state.tables().local().slots().last} + 1;
   for (uint64_t after = 0; first < metadata::kSlots;) {
     const GroupId group(first);
     CO_TRY_VOID(directory_.check_not_missed(group));

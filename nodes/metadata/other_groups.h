@@ -10,17 +10,9 @@
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/messages.h"
 #include "core/raft/types.h"
 #include "core/repair/rows.h"
-
-namespace dogfs::proto {
-class GroupNews;
-class GroupStatus;
-class HeartbeatReply;
-class HeartbeatRequest;
-class ShardReportReply;
-class ShardReportRequest;
-}  // namespace dogfs::proto
 
 namespace dogfs::nodes {
 

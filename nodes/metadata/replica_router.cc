@@ -4,6 +4,7 @@
 
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
+#include "core/proto/group_news.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/rpc/waits.h"
@@ -58,43 +59,43 @@ Task<> ReplicaRouter::drive(Nursery& children) {
 }
 
 Task<> ReplicaRouter::exchange_news() {
-  proto::GroupRequest request;
-  proto::GroupNews& own = *request.mutable_news();
+  proto::GroupNews own;
   for (const auto& [group, hosted] : replicas_) {
     GroupReplica& replica = *hosted.replica;
-    if (replica.group.state().tables().partitioned())
-      shared_.directory.learn(replica.group.state().tables().group().slots);
+    if (replica.group.state().tables().local().partitioned())
+      shared_.directory.learn(replica.group.state().tables().local().slots());
     if (!replica.group.leading() || !replica.group.is_current()) continue;
-    *own.add_groups() = replica.status();
-    shared_.directory.note(*own.groups().rbegin());
+    own.groups.push_back(replica.status());
+    shared_.directory.note(own.groups.back());
   }
   partner_.tell(own);
+  proto::GroupRequest request;
+  request.set_news(to_wire(own));
   const auto answer = co_await shared_.directory.ask(kRootGroup, std::move(request), kNewsLimit);
   proto::GroupNews news;
   if (!answer || !rpc::parse(*answer, news)) co_return;
   partner_.hear(news);
   if (!shared_.root.leading())
-    for (const proto::GroupStatus& status : news.groups()) shared_.directory.note(status);
-  for (const proto::GroupStatus& status : news.groups()) hibernate_or_wake(status);
+    for (const proto::GroupStatus& status : news.groups) shared_.directory.note(status);
+  for (const proto::GroupStatus& status : news.groups) hibernate_or_wake(status);
   for (const auto& [group, hosted] : replicas_)
     if (group != kRootGroup) hosted.replica->hear(news);
 }
 
 // A removed member may never learn of its removal from its group, so the news decides.
 void ReplicaRouter::hibernate_or_wake(const proto::GroupStatus& status) {
-  const auto hosted = replicas_.find(GroupId(status.group()));
-  if (hosted == replicas_.end() || status.group() == 0) return;
+  const auto hosted = replicas_.find(status.id);
+  if (hosted == replicas_.end() || status.id == kRootGroup) return;
   RaftHost& host = hosted->second.replica->group.host();
   const NodeId self = host.core().self().node;
   // The last status of a group without a leader may be older than a move to this server.
   const bool may_be_needed =
-      !status.available() && !MUTANT("M323") &&
+      !status.available && !MUTANT("M323") &&
       std::ranges::count(host.core().configuration().members(), self, &raft::Member::node) > 0;
-  if (may_be_needed ||
-      std::ranges::count(status.members(), self.value, &proto::GroupMember::node) > 0)
+  if (may_be_needed || std::ranges::count(status.voters, self, &proto::GroupVoter::node) > 0)
     host.wake();
-  else if (status.available() && !status.moving())
-    host.hibernate(shared_.options.groups.hibernate_after, LogIndex(status.settled_at()));
+  else if (status.available && !status.moving)
+    host.hibernate(shared_.options.groups.hibernate_after, status.settled_at);
 }
 
 std::vector<MetadataGroup*> ReplicaRouter::led() const {
@@ -190,8 +191,11 @@ Task<Result<rpc::Reply>> ReplicaRouter::call_group(rpc::Call call) {
   const RaftHost& host = replica->group.host();
   if (!replica->read_server.serves(request.has_stale_read()))
     co_return shared_.directory.redirect(group, &host);
-  if (request.has_news() && replica == root_)
-    co_return leader_reply(host.applied(), answer_news_(request.news()).SerializeAsString());
+  if (request.has_news() && replica == root_) {
+    proto::GroupNews news;
+    CO_TRY_VOID(from_wire(request.news(), news));
+    co_return leader_reply(host.applied(), to_wire(answer_news_(news)));
+  }
   auto body = co_await replica->answer(std::move(request));
   if (!body && body.error().is(Code::kNotLeader))
     co_return shared_.directory.redirect(group, &host);

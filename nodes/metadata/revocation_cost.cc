@@ -5,6 +5,7 @@
 #include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "core/env/nursery.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/leader/liveness.h"
@@ -87,7 +88,7 @@ Task<> RevocationCost::probe(placement::Node node, Nodes& serving) {
     if (!address) co_return;
     const auto answer = co_await parts_.client.call<proto::MetadataStatusReply>(
         *address, rpc::Method::kMetadataStatus, proto::MetadataStatusRequest(), kVoterProbeLimit);
-    if (!answer || answer->message.store() != node.store.value) co_return;
+    if (!answer || answer->message.store != node.store) co_return;
   }
   if (parts_.group.host().core().is_heard(member)) serving.insert(node.id);
 }
@@ -116,13 +117,12 @@ Task<std::vector<std::string>> RevocationCost::lost_quorums(Nodes serving, Nodes
   for (const auto* voters : {&root.voters, &root.outgoing})
     if (lines.empty()) check_quorum("the metadata servers", *voters);
   for (const proto::GroupStatus& status : parts_.others.statuses()) {
-    if (status.group() == kRootGroup.value) continue;
-    const std::string group = fmt::format("metadata group {}", status.group());
+    if (status.id == kRootGroup) continue;
+    const std::string group = fmt::format("metadata group {}", status.id);
     std::vector<raft::Member> voters;
-    voters.reserve(static_cast<size_t>(status.members_size()));
-    for (const proto::GroupMember& row : status.members())
-      voters.push_back({NodeId(row.node()), StoreId(row.store())});
-    if (voters.empty() || status.moving())
+    voters.reserve(status.voters.size());
+    for (const proto::GroupVoter& row : status.voters) voters.push_back({row.node, row.store});
+    if (voters.empty() || status.moving)
       lines.push_back(
           group +
           " may have no quorum: its members are changing or unknown; see dogfs admin groups");

@@ -7,6 +7,7 @@
 #include "core/base/words.h"
 #include "core/crypto/signing.h"
 #include "core/namespace/api/cluster_version.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/trust.pb.h"
 #include "core/trust/changes.h"
 #include "core/trust/root_keys.h"
@@ -61,7 +62,8 @@ Result<void> replace_root_keys(const proto::RootKeys& given, State& state, Chang
   TRY_VOID(trust::add_root_key(state, keys));
   if (before == keys.back().key) return {};
   trust::retire_root_keys(state);
-  plan.add_plan("the root key is replaced; commands and gateways with the old key are refused");
+  plan.lines.push_back(
+      "the root key is replaced; commands and gateways with the old key are refused");
   return {};
 }
 
@@ -81,7 +83,7 @@ Result<void> revoke_token(const std::string& id, State& state, ChangeTrustReply&
   if (std::erase_if(state.tokens, [&](const auto& t) { return trust::token_id(t.first) == id; }) ==
       0)
     return fail(Code::kNotFound, "there is no such join token; dogfs admin token list shows them");
-  plan.add_plan(fmt::format("the join token {} is revoked", id));
+  plan.lines.push_back(fmt::format("the join token {} is revoked", id));
   return {};
 }
 
@@ -100,27 +102,28 @@ Result<void> ask_to_renew(const std::string& name, State& state, ChangeTrustRepl
     if (server.standing != Standing::kConfirmed || !(name.empty() || is_meant(name, key, server)))
       continue;
     server.renew = true;
-    plan.add_plan(fmt::format("{} makes a new key while it serves, in place of {}", server.name,
-                              key_text(key)));
+    plan.lines.push_back(fmt::format("{} makes a new key while it serves, in place of {}",
+                                     server.name, key_text(key)));
   }
-  return plan.plan().empty() ? fail(no_such_server()) : Result<void>();
+  return plan.lines.empty() ? fail(no_such_server()) : Result<void>();
 }
 
 // Revokes all keys of the node, because a renewal under way would give a thief a new key.
 Result<void> revoke_keys(const std::string& name, State& state, ChangeTrustReply& plan) {
   for (auto& [key, server] : state.servers) {
     if (!is_meant(name, key, server) || server.standing == Standing::kReplaced) continue;
-    plan.add_plan(fmt::format("the key {} of {} is revoked", key_text(key), server.name));
+    plan.lines.push_back(fmt::format("the key {} of {} is revoked", key_text(key), server.name));
     if (server.standing == Standing::kConfirmed) {
-      plan.add_plan(
+      plan.lines.push_back(
           fmt::format("{} is locked out until it is started with a new token", server.name));
       trust::revoke_node(state, server.node);
     }
     server.standing = Standing::kRevoked;
     if (server.role == trust::Role::kMetadata)
-      plan.add_plan("its disk holds the authority's key: replace and retire the authority, too");
+      plan.lines.push_back(
+          "its disk holds the authority's key: replace and retire the authority, too");
   }
-  return plan.plan().empty() ? fail(no_such_server()) : Result<void>();
+  return plan.lines.empty() ? fail(no_such_server()) : Result<void>();
 }
 
 }  // namespace
@@ -151,21 +154,22 @@ Result<void> SecurityService::install(const trust::Principal& caller, std::strin
                   "servers, then run dogfs admin upgrade",
                   version, metadata::kSecurityVersion);
     state = trust::founded(foundation, Mode::kAllow, env_.wall_now());
-    plan.add_plan(fmt::format("the cluster gets the authority {}", name));
-    plan.add_plan(fmt::format("its {} fetch certificates and use TLS from then on",
-                              counted(members().size(), "server")));
-    plan.add_plan("callers without credentials are still served, so nobody is locked out");
+    plan.lines.push_back(fmt::format("the cluster gets the authority {}", name));
+    plan.lines.push_back(fmt::format("its {} fetch certificates and use TLS from then on",
+                                     counted(members().size(), "server")));
+    plan.lines.push_back("callers without credentials are still served, so nobody is locked out");
     return {};
   }
   if (trust::belongs_to(foundation, state)) {
-    plan.add_plan(fmt::format("the cluster has the authority {} already", name));
+    plan.lines.push_back(fmt::format("the cluster has the authority {} already", name));
     return {};
   }
   TRY_VOID(trust::add_authority(state, foundation));
   TRY_VOID(check_is_root(caller));
-  plan.add_plan(fmt::format("the authority {} signs from now on", name));
-  plan.add_plan("every server makes a new key while it serves; profiles and tokens stay valid");
-  plan.add_plan("the old authority counts until: dogfs admin authority retire");
+  plan.lines.push_back(fmt::format("the authority {} signs from now on", name));
+  plan.lines.push_back(
+      "every server makes a new key while it serves; profiles and tokens stay valid");
+  plan.lines.push_back("the old authority counts until: dogfs admin authority retire");
   return {};
 }
 
@@ -176,27 +180,28 @@ Result<void> SecurityService::set_mode(uint32_t number, State& state, Plan& plan
   const Mode before = std::exchange(state.mode, mode);
   if (mode == Mode::kRequire && before == Mode::kOff)
     return fail(Code::kPrecondition, "security is off; first run: dogfs admin security allow");
-  plan.add_plan(mode == before ? fmt::format("security is {} already", trust::mode_name(mode))
-                               : fmt::format("security goes from {} to {}",
-                                             trust::mode_name(before), trust::mode_name(mode)));
+  plan.lines.push_back(mode == before
+                           ? fmt::format("security is {} already", trust::mode_name(mode))
+                           : fmt::format("security goes from {} to {}", trust::mode_name(before),
+                                         trust::mode_name(mode)));
   if (mode != Mode::kRequire) {
-    plan.add_plan("anybody who reaches a server may read, write and delete everything");
+    plan.lines.push_back("anybody who reaches a server may read, write and delete everything");
     return {};
   }
   if (mode == before) return {};
   for (const placement::Node* node : members()) {
     const auto* const key = state.key_of(node->id);
     if (key == nullptr)
-      plan.add_locked_out(fmt::format("{} at {} has no certificate; start it, or remove it",
-                                      node->name, node->address));
+      plan.locked_out.push_back(fmt::format("{} at {} has no certificate; start it, or remove it",
+                                            node->name, node->address));
     else
-      plan.add_plan(fmt::format("{} at {} has the key {}{}", node->name, node->address,
-                                key_text(key->first),
-                                key->second.by_token ? "" : ", without a token"));
+      plan.lines.push_back(fmt::format("{} at {} has the key {}{}", node->name, node->address,
+                                       key_text(key->first),
+                                       key->second.by_token ? "" : ", without a token"));
   }
   for (const auto& [host, caller] : env_.trust()->unproven())
     if (env_.now() - caller.last < kCallerBlocksFor)
-      plan.add_locked_out(fmt::format(
+      plan.locked_out.push_back(fmt::format(
           "a client on {} called {} ago {}", host,
           seconds_in_words(whole_seconds(env_.now() - caller.last)),
           caller.has_key ? "with a key that the cluster does not know" : "without credentials"));
@@ -218,20 +223,20 @@ Result<void> SecurityService::tell_foundation(bool next, const State& state, Pla
     foundation.chain.insert(foundation.chain.begin(),
                             trust::certify_authority(*seed, crypto::public_key(foundation.seed)));
   }
-  plan.set_foundation(foundation.encode());
+  plan.foundation = foundation.encode();
   return {};
 }
 
 void SecurityService::retire(State& state, Plan& plan) const {
   for (const trust::Authority& authority : state.authorities)
     if (!authority.retired && &authority != &state.authorities.back())
-      plan.add_plan(fmt::format("the authority {} is retired", key_text(authority.key)));
-  if (plan.plan().empty()) {
-    plan.add_plan("the cluster has one authority, so none is retired");
+      plan.lines.push_back(fmt::format("the authority {} is retired", key_text(authority.key)));
+  if (plan.lines.empty()) {
+    plan.lines.push_back("the cluster has one authority, so none is retired");
     return;
   }
   if (std::ranges::any_of(state.tokens, [](const auto& token) { return !token.second.used_by; }))
-    plan.add_plan("the join tokens that were not used yet are revoked");
+    plan.lines.push_back("the join tokens that were not used yet are revoked");
   trust::retire_authorities(state);
   const auto serving = members();
   for (const auto& [id, node] : group_.state().cluster_map().nodes()) {
@@ -240,20 +245,21 @@ void SecurityService::retire(State& state, Plan& plan) const {
       return member->name == node.name || member->address == node.address;
     };
     if (enrolment_.is_member(node))
-      plan.add_locked_out(fmt::format("{} at {} has not renewed its key; start it, or remove it",
-                                      node.name, node.address));
+      plan.locked_out.push_back(fmt::format(
+          "{} at {} has not renewed its key; start it, or remove it", node.name, node.address));
     // A dead chunk server counts as gone once no block needs it, but it may still come back.
     else if (node.kind == placement::NodeKind::kChunk &&
              std::ranges::none_of(serving, has_its_place))
-      plan.add_locked_out(
+      plan.locked_out.push_back(
           fmt::format("{0} at {1} has not renewed its key; start it, or run dogfs admin "
                       "certificate revoke {0}",
                       node.name, node.address));
   }
-  plan.add_plan(
+  plan.lines.push_back(
       "clients of gateways with --tls-from-cluster need a new file from: dogfs admin authority "
       "pem");
-  plan.add_plan("a profile believes the old authority until its owner runs dogfs login again");
+  plan.lines.push_back(
+      "a profile believes the old authority until its owner runs dogfs login again");
 }
 
 Result<void> SecurityService::decide(const trust::Principal& caller, const Request& request,
@@ -321,17 +327,17 @@ Task<Result<rpc::Reply>> SecurityService::change(rpc::Call call) {
     CO_TRY_VOID(co_await book_.barrier());
   } else {
     CO_TRY_VOID(co_await book_.change([&](State& next) -> Result<void> {
-      reply.Clear();
+      reply = {};
       State decided = next;
       TRY_VOID(decide(call.peer.principal, request, decided, reply));
-      for (const std::string& loss : losses) reply.add_locked_out(loss);
+      for (const std::string& loss : losses) reply.locked_out.push_back(loss);
       if (request.dry_run()) return {};
       if (costed && !newly_revoked(*costed, next).empty())
         return fail(Code::kUnavailable, "another key was revoked meanwhile; ask again");
-      if (!reply.locked_out().empty() && !request.force())
+      if (!reply.locked_out.empty() && !request.force())
         return fail(Code::kPrecondition,
                     "that would lock somebody out: {}; to do it anyway, add --force",
-                    fmt::join(reply.locked_out(), "; "));
+                    fmt::join(reply.locked_out, "; "));
       next = std::move(decided);
       return {};
     }));
@@ -341,34 +347,34 @@ Task<Result<rpc::Reply>> SecurityService::change(rpc::Call call) {
     CO_TRY_VOID(co_await book_.own().keep_secret(foundation.secret));
   }
   report(reply);
-  co_return leader_reply(group_.host().applied(), reply.SerializeAsString());
+  co_return leader_reply(group_.host().applied(), to_wire(reply));
 }
 
 void SecurityService::report(Plan& reply) const {
   const State& state = book_.state();
   State shown = state.for_chunk_servers();
   shown.tokens = state.tokens;
-  reply.set_state(shown.encode());
-  reply.set_now(env_.wall_now().nanoseconds);
+  reply.state = shown.encode();
+  reply.now = env_.wall_now();
   for (const placement::Node* node : members()) {
     const auto* const key = state.key_of(node->id);
     const bool is_chunk = node->kind == placement::NodeKind::kChunk;
-    proto::TrustedServer& row = *reply.add_servers();
-    row.set_node(node->id.value);
-    row.set_name(node->name);
-    row.set_address(node->address);
-    row.set_role(static_cast<uint32_t>(is_chunk ? trust::Role::kChunk : trust::Role::kMetadata));
-    row.set_certified(key != nullptr);
-    row.set_renewing(key != nullptr && trust::is_due(state, key->second));
-    row.set_current(enrolment_.is_current(node->id));
+    proto::TrustedServer& row = reply.servers.emplace_back();
+    row.node = node->id;
+    row.name = node->name;
+    row.address = node->address;
+    row.role = is_chunk ? trust::Role::kChunk : trust::Role::kMetadata;
+    row.certified = key != nullptr;
+    row.renewing = key != nullptr && trust::is_due(state, key->second);
+    row.current = enrolment_.is_current(node->id);
   }
   for (const auto& [host, caller] : env_.trust()->unproven()) {
     if (env_.now() - caller.last >= kCallerShownFor) continue;
-    proto::UnprovenCaller& row = *reply.add_callers();
-    row.set_host(host);
-    row.set_has_key(caller.has_key);
-    row.set_requests(caller.requests);
-    row.set_seconds_ago(whole_seconds(env_.now() - caller.last));
+    proto::UnprovenCaller& row = reply.callers.emplace_back();
+    row.host = host;
+    row.has_key = caller.has_key;
+    row.requests = caller.requests;
+    row.seconds_ago = whole_seconds(env_.now() - caller.last);
   }
 }
 

@@ -3,12 +3,12 @@
 // (nodes/client/security_admin.h). Each change has a plan, which names who would be locked out.
 // Owned by the metadata node; one thread.
 
+#include "core/proto/messages.h"
 #include "nodes/metadata/security/trust/enrolment.h"
 
 namespace dogfs::proto {
 class ChangeTrustRequest;
-class ChangeTrustReply;
-}  // namespace dogfs::proto
+}
 
 namespace dogfs::nodes {
 

@@ -5,6 +5,7 @@
 #include "core/base/words.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/stand_ins.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/repair/rows.h"
 #include "nodes/metadata/leader/liveness.h"
@@ -113,14 +114,14 @@ Task<Result<void>> ServerService::look_at_blocks(Outlook& outlook) {
 
 Task<Result<void>> ServerService::visit_blocks(repair::VisitBlock add) {
   const Term term = group_.term();
-  const metadata::SlotRange slots = group_.state().tables().group().slots;
+  const metadata::SlotRange slots = group_.state().tables().local().slots();
   for (BlockId after;
        (after = repair::visit_blocks(group_.state(), after, group_.budget(), add));) {
     co_await env_.sleep(kPauseBetweenPages);
     if (!group_.leads(term)) co_return fail(new_leader());
   }
   // Blocks that were counted may be in a new group now.
-  if (slots != group_.state().tables().group().slots)
+  if (slots != group_.state().tables().local().slots())
     co_return fail(Code::kUnavailable, "the metadata were split meanwhile; ask again");
   if (slots.all()) co_return Result<void>();
   CO_TRY_VOID(co_await others_.visit_blocks(add));
@@ -205,41 +206,42 @@ rpc::Reply ServerService::answer(const Outlook& outlook) const {
   std::set<NodeId> servers;
   for (const auto& [id, use] : effect.use()) {
     const Node* node = state.cluster_map().find(id);
-    auto& row = *reply.add_servers();
-    row.set_node(id.value);
-    row.set_name(node->name);
-    row.set_address(node->address);
-    row.set_silent(liveness_.silent(id));
+    auto& row = reply.servers.emplace_back();
+    row.node = id;
+    row.name = node->name;
+    row.address = node->address;
+    row.silent = liveness_.silent(id);
     servers.insert(id);
-    row.set_state(static_cast<uint32_t>(node->state));
-    row.set_shards(use.shards);
-    row.set_bytes(use.bytes);
+    row.state = node->state;
+    row.shards = use.shards;
+    row.bytes = use.bytes;
     const ShardReports::Told told = reports_.told(id);
-    row.set_reports(told.reports);
-    row.set_missing(told.missing);
-    row.set_unknown(told.unknown);
+    row.reports = told.reports;
+    row.missing = told.missing;
+    row.unknown = told.unknown;
   }
   for (const auto& [id, node] : state.cluster_map().nodes()) {
     if (node.kind != NodeKind::kChunk || servers.contains(id)) continue;
     const bool counts = node.state == NodeState::kLive || node.state == NodeState::kDraining;
-    if (counts && !liveness_.silent(id) && reports_.unchecked(id)) reply.add_unchecked(node.name);
+    if (counts && !liveness_.silent(id) && reports_.unchecked(id))
+      reply.unchecked.push_back(node.name);
     if (node.state != NodeState::kLive || !placement::takes_shards(node)) continue;
-    reply.add_targets(node.name);
-    reply.set_bytes_per_second(reply.bytes_per_second() + repair_.bytes_per_second(id));
+    reply.targets.push_back(node.name);
+    reply.bytes_per_second += repair_.bytes_per_second(id);
   }
-  reply.set_obstacle(obstacle(outlook));
-  reply.set_exposed(outlook.drain.exposed());
-  reply.set_lost(effect.lost());
-  reply.set_unreadable(effect.unreadable());
-  reply.set_at_risk(effect.at_risk());
-  reply.set_without_place(effect.without_place());
+  reply.obstacle = obstacle(outlook);
+  reply.exposed = outlook.drain.exposed();
+  reply.lost = effect.lost();
+  reply.unreadable = effect.unreadable();
+  reply.at_risk = effect.at_risk();
+  reply.without_place = effect.without_place();
   // Stand-ins replace servers that are down, not servers that are full.
   const metadata::ClusterSettings settings = state.settings_in_force();
   const uint32_t usual = settings.policy.min_shards();
-  reply.set_writable(
+  reply.writable =
       effect.with_room() >=
-      (effect.live() < usual ? metadata::servers_for_put(state.cluster_map(), settings) : usual));
-  return leader_reply(group_.host().applied(), reply.SerializeAsString());
+      (effect.live() < usual ? metadata::servers_for_put(state.cluster_map(), settings) : usual);
+  return leader_reply(group_.host().applied(), to_wire(reply));
 }
 
 }  // namespace dogfs::nodes

@@ -6,6 +6,7 @@
 
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/message_codec.h"
@@ -36,9 +37,9 @@ Task<> ask_key_holder(SendKeyQuestion send, KeyHolder& holder, KeyCommand comman
   proto::MetadataStatusReply reply;
   if (!answer || !rpc::parse(answer->message, reply)) co_return;
   // Another server may have taken the address, or this server waits with an empty directory.
-  if (reply.node() != holder.node.value || reply.store() == 0) co_return;
-  holder.earlier_release = reply.key_holders().empty();
-  if (!holder.earlier_release) holder.read(reply.key_holders(0));
+  if (reply.node != holder.node || !reply.store) co_return;
+  holder.earlier_release = reply.key_holders.empty();
+  if (!holder.earlier_release) holder.read(reply.key_holders.front());
 }
 
 // A quick question comes first, so that only a running server gets the key command's long limit.
@@ -77,11 +78,11 @@ KeyHolding KeyHolder::holding(uint64_t master) const {
 
 void KeyHolder::read(const proto::MasterKeyHolder& row) {
   answers = true;
-  stored.assign(row.stored().begin(), row.stored().end());
-  held.assign(row.held().begin(), row.held().end());
-  trouble = row.trouble();
-  needed = row.needed();
-  current = row.current();
+  stored = row.stored;
+  held = row.held;
+  trouble = row.trouble;
+  needed = row.needed;
+  current = row.current;
 }
 
 void KeyHolder::read(const metadata::KeyRingFound& found) {
@@ -92,12 +93,7 @@ void KeyHolder::read(const metadata::KeyRingFound& found) {
 }
 
 void KeyHolder::write(proto::MasterKeyHolder& row) const {
-  row.set_node(node.value);
-  for (const uint64_t master : stored) row.add_stored(master);
-  for (const uint64_t master : held) row.add_held(master);
-  row.set_trouble(trouble);
-  row.set_needed(needed);
-  row.set_current(current);
+  row = {node, stored, held, trouble, needed, current};
 }
 
 std::vector<uint64_t> masters_of_ring(const std::vector<metadata::RingKey>& ring) {

@@ -13,7 +13,7 @@
 #include "core/namespace/api/encryption/ring_messages.h"
 
 namespace dogfs::proto {
-class MasterKeyHolder;
+struct MasterKeyHolder;
 }
 namespace dogfs::rpc {
 class Client;

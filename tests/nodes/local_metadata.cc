@@ -5,8 +5,8 @@
 #include "core/env/nursery.h"
 #include "core/namespace/rules/cluster/cluster.h"
 #include "core/namespace/store/tables.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/leader/shard_comparison.h"
@@ -30,7 +30,8 @@ metadata::Response MetadataModel::apply(metadata::Operation operation) {
 std::vector<MetadataModel::SparseBlock> MetadataModel::sparse_blocks() const {
   std::vector<SparseBlock> out;
   const metadata::Tables& tables = machine.tables();
-  for (const auto& [key, since] : tables.rewrites().queue(metadata::RewriteReason::kSparse)) {
+  for (const auto& [key, since] :
+       tables.local().rewrites().queue(metadata::RewriteReason::kSparse)) {
     if (key.live_percent >= limits::kPackLivePercentMin) break;
     out.push_back({BlockId(key.id), {}});
     const auto row = tables.block(BlockId(key.id));
@@ -139,50 +140,50 @@ Task<Result<rpc::Reply>> LocalMetadata::export_rows() {
 Task<Result<rpc::Reply>> LocalMetadata::register_node(rpc::Call call) {
   proto::RegisterRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
-  CO_TRY(operation, proto::decode(request));
+  CO_TRY(operation, proto::operation_of(request));
   const auto& map = model_.machine.cluster_map();
-  if (!request.replace_lost())
-    CO_TRY_VOID(metadata::check_blank(map, operation, request.disks(0).name()));
+  if (!request.replace_lost)
+    CO_TRY_VOID(metadata::check_blank(map, operation, request.disks[0].name));
   const auto starts = operation.starts;
   CO_TRY(done, model_.apply(std::move(operation)));
   const auto& registered = std::get<metadata::NodeRegistered>(done);
   heard_[registered.node] = env_.now();
   proto::RegisterReply reply;
-  reply.set_node(registered.node.value);
+  reply.node = registered.node;
   for (const auto& start : metadata::restored(map, registered.node, starts))
-    proto::encode(start, *reply.add_restored());
-  co_return answer(reply.SerializeAsString());
+    reply.restored.push_back(start);
+  co_return answer(to_wire(reply));
 }
 
 Task<Result<rpc::Reply>> LocalMetadata::heartbeat(rpc::Call call) {
   proto::HeartbeatRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
-  const NodeId id(request.node());
+  const NodeId id = request.node;
   const auto* node = model_.machine.cluster_map().find(id);
-  if (node == nullptr || node->store.value != request.store())
+  if (node == nullptr || node->store != request.store)
     co_return fail(Code::kPrecondition, "node {} is not registered", id);
   heard_[id] = env_.now();
-  model_.compacted[id] = proto::decode(request.compacted());
+  model_.compacted[id] = request.compacted.value_or(proto::CompactionReport());
   if (node->state == placement::NodeState::kSuspect)
     model_.apply(metadata::SetNodeState{id, placement::NodeState::kLive, {}});
   proto::HeartbeatReply reply;
   if (const auto verdicts = proto::shard_verdicts(request); !verdicts.empty()) {
     model_.apply(metadata::JudgeShards{id, verdicts});
     model_.lost += std::ranges::count(verdicts, false, &metadata::ShardVerdict::sound);
-    reply.set_verdicts_recorded(static_cast<uint32_t>(verdicts.size()));
+    reply.verdicts_recorded = static_cast<uint32_t>(verdicts.size());
   }
-  if (request.deleted_size() > 0) {
+  if (!request.deleted.empty()) {
     model_.apply(metadata::AckDeleted{id, proto::deleted_shards(request)});
-    *reply.mutable_confirmed() = request.deleted();
+    reply.confirmed = request.deleted;
   }
   const auto order = [&](BlockId block, PlacementVersion version, const auto& shards) {
     for (const auto& shard : shards) {
       if (shard.node != id) continue;
-      auto& row = *reply.add_orders();
-      row.set_block(block.value);
-      row.set_shard(shard.index);
-      row.set_generation(shard.generation.value);
-      row.set_placement_version(version.value);
+      auto& row = reply.orders.emplace_back();
+      row.block = block;
+      row.shard = shard.index;
+      row.generation = shard.generation;
+      row.placement_version = version;
     }
   };
   for (const auto& block : model_.machine.garbage({}, 100))
@@ -194,14 +195,13 @@ Task<Result<rpc::Reply>> LocalMetadata::heartbeat(rpc::Call call) {
   if (model_.compacts)
     for (const auto& block : model_.sparse_blocks())
       if (first_live(block.nodes) == id)
-        reply.add_rewrite_tasks(proto::encode_rewrite_task(
+        reply.rewrite_tasks.push_back(proto::encode_rewrite_task(
             {.id = block.block.value,
              .target = {0, model_.machine.settings().policy, limits::kMiB, true},
              .emptied = {block.block}}));
   const auto& map = model_.machine.cluster_map();
-  if (map.version() != MapVersion(request.map_version()))
-    proto::encode(map.changes_since(MapVersion(request.map_version())), *reply.mutable_map());
-  co_return answer(reply.SerializeAsString());
+  if (map.version() != request.map_version) reply.map = map.changes_since(request.map_version);
+  co_return answer(to_wire(reply));
 }
 
 void LocalMetadata::hand_out_appends(NodeId node, proto::HeartbeatReply& reply) const {
@@ -211,8 +211,7 @@ void LocalMetadata::hand_out_appends(NodeId node, proto::HeartbeatReply& reply) 
     for (const auto& shard : block.shards) servers.push_back(shard.node);
     if (!(sealed || block.damaged) || first_live(servers) != node) continue;
     const auto kind = sealed ? metadata::AppendTaskKind::kConvert : metadata::AppendTaskKind::kSeal;
-    proto::encode(metadata::AppendTask{block.file, block.block, block.generation, kind},
-                  *reply.add_append_tasks());
+    reply.append_tasks.push_back({block.file, block.block, block.generation, kind});
   }
 }
 
@@ -225,11 +224,11 @@ NodeId LocalMetadata::first_live(const std::vector<NodeId>& nodes) const {
 Task<Result<rpc::Reply>> LocalMetadata::shard_report(rpc::Call call) {
   proto::ShardReportRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
-  model_.reports += request.shards_size();
+  model_.reports += static_cast<int>(request.shards.size());
   proto::ShardReportReply reply;
   uint64_t uncounted = 0;
   compare(model_.machine, request, {uncounted, 1}, reply);
-  co_return answer(reply.SerializeAsString());
+  co_return answer(to_wire(reply));
 }
 
 }  // namespace dogfs::nodes::testing

@@ -11,12 +11,8 @@
 #include "core/env/env.h"
 #include "core/namespace/state_machine.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/messages.h"
 #include "core/rpc/server.h"
-
-namespace dogfs::proto {
-class HeartbeatReply;
-class HeartbeatRequest;
-}  // namespace dogfs::proto
 
 namespace dogfs::nodes::testing {
 

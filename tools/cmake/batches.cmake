@@ -51,6 +51,10 @@ dogfs_batch(dogfs-sim       NONE)
 dogfs_batch(staging         NONE)
 dogfs_batch(dogfs-bench     LIGHT)
 
+# The printed schema.
+dogfs_batch(schema          NONE)
+dogfs_batch(dogfs-schema    NONE)
+
 # Programs of the tests.
 foreach(row fuzz_targets dogfs_previous dogfs_example dogfs_example_blocking dogfs_example_sim
             dogfs_capability_probe)

@@ -27,11 +27,10 @@ endfunction()
 # dogfs_schemas: a library of what protoc makes of schemas (lite runtime). Generated headers are
 # included as "core/proto/NAME.pb.h".
 function(dogfs_schemas name)
-  cmake_parse_arguments(arg "" "" "LINK" ${ARGN})
   file(GLOB all CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/core/proto/*.proto)
   file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/generated)
   set(generated)
-  foreach(schema ${arg_UNPARSED_ARGUMENTS})
+  foreach(schema ${ARGN})
     string(REGEX REPLACE "[.]proto$" "" base ${PROJECT_BINARY_DIR}/generated/${schema})
     add_custom_command(OUTPUT ${base}.pb.cc ${base}.pb.h
       COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR}
@@ -42,28 +41,19 @@ function(dogfs_schemas name)
   add_library(dogfs_${name} STATIC ${generated})
   target_compile_options(dogfs_${name} PRIVATE -w)
   set_source_files_properties(${generated} PROPERTIES HEADER_FILE_ONLY ON)
-  list(TRANSFORM arg_UNPARSED_ARGUMENTS REPLACE "[.]proto$" .pb.cc OUTPUT_VARIABLE sources)
+  list(TRANSFORM ARGN REPLACE "[.]proto$" .pb.cc OUTPUT_VARIABLE sources)
   dogfs_add_unit(dogfs_${name} dogfs_${name} ${sources})
   target_include_directories(dogfs_${name} SYSTEM PUBLIC
                              $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>)
-  dogfs_link(dogfs_${name} PUBLIC protobuf::libprotobuf-lite ${arg_LINK})
+  dogfs_link(dogfs_${name} PUBLIC protobuf::libprotobuf-lite)
 endfunction()
 
-# Messages of these are described by the types that carry them (core/proto/wire_writer.h). Only tests
-# need what protoc makes of them: the library proto_described.
-file(GLOB DOGFS_DESCRIBED CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
-     ${PROJECT_SOURCE_DIR}/core/proto/namespace*.proto ${PROJECT_SOURCE_DIR}/core/proto/protection.proto)
-
-# dogfs_protocol: a library with the other *.proto files of the folder compiled in.
+# dogfs_protocol: a library with the *.proto files of the folder compiled in.
 function(dogfs_protocol name folder)
   cmake_parse_arguments(arg "" "" "LINK" ${ARGN})
   file(GLOB schemas CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
        ${PROJECT_SOURCE_DIR}/${folder}/*.proto)
-  list(REMOVE_ITEM schemas ${DOGFS_DESCRIBED})
   dogfs_schemas(${name}_generated ${schemas})
-  dogfs_schemas(${name}_described ${DOGFS_DESCRIBED} LINK ${name}_generated)
-  set_target_properties(dogfs_${name}_described PROPERTIES EXCLUDE_FROM_ALL ON)
   dogfs_optimise(dogfs_${name}_generated MEDIUM)
-  dogfs_optimise(dogfs_${name}_described NONE)
   dogfs_library(${name} ${folder} LINK ${name}_generated ${arg_LINK})
 endfunction()

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/env/nursery.h"
-#include "core/proto/metadata.pb.h"
+#include "core/proto/group_status.h"
 #include "sim/run/workloads/groups/partition_operator.h"
 
 namespace dogfs::tool {
@@ -44,11 +44,11 @@ Task<> GroupWatch::look_at_groups() {
     const auto shown = co_await sim::ask_about_groups(calls_, proto::ChangeGroupsRequest());
     if (!shown) continue;
     groups_.clear();
-    for (const proto::GroupStatus& group : shown->groups()) {
+    for (const proto::GroupStatus& group : shown->groups) {
       sim::GroupServers& servers = groups_.emplace_back();
-      if (group.leader() != 0) servers.leader = fmt::format("meta-{}", group.leader());
-      for (const auto& voter : group.members())
-        servers.voters.push_back(fmt::format("meta-{}", voter.node()));
+      if (group.leader) servers.leader = fmt::format("meta-{}", group.leader);
+      for (const auto& voter : group.voters)
+        servers.voters.push_back(fmt::format("meta-{}", voter.node));
     }
   }
 }

@@ -3,7 +3,7 @@
 // that commands, queries and rows share. Plain values.
 //
 // What travels describes itself: describe() hands out each member with the number and name that it
-// has in the .proto file, and its bounds (core/proto/wire_writer.h). choices() gives the first and
+// has on the wire, and its bounds (core/proto/wire_writer.h). choices() gives the first and
 // the last value of an enum.
 
 #include <cstdint>

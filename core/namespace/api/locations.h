@@ -73,7 +73,7 @@ struct LocatedBlock {
   bool log = false;
   Epoch epoch;              // 0 unless `log`
   uint32_t ordinal = 0;     // among the file's append blocks; 0 unless `log`
-  uint32_t cell_bytes = 0;  // unit of its striping
+  uint32_t cell_bytes = 0;  // unit of its striping; 0 on the wire: that of the FileLocation
   std::optional<Sha256Digest> digest = std::nullopt;  // of all its bytes
   void describe(auto& fields) {
     fields(1, "file_offset", file_offset);

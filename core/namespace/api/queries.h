@@ -492,6 +492,12 @@ struct RepairShard {
   NodeId node;
   std::string address;
   bool proven = false;  // the row has its checksum, which the outcome is compared with
+  void describe(auto& fields) {
+    fields(1, "index", index);
+    fields(2, "node", node);
+    fields(3, "address", address);
+    fields(4, "proven", proven);
+  }
   bool operator==(const RepairShard&) const = default;
 };
 
@@ -501,6 +507,12 @@ struct RepairTask {
   PlacementVersion placement;  // of the row that it was decided by
   std::vector<RepairShard> shards;
   bool urgent = false;  // the block has no margin: it goes first, and gives way to nobody
+  void describe(auto& fields) {
+    fields(1, "block", block);
+    fields(2, "placement_version", placement);
+    fields(3, "shards", shards, SIZE_MAX);
+    fields(4, "urgent", urgent);
+  }
   bool operator==(const RepairTask&) const = default;
 };
 
@@ -516,6 +528,13 @@ struct AppendTask {
   BlockId block;
   Generation generation;
   AppendTaskKind kind = AppendTaskKind::kSeal;
+  void describe(auto& fields) {
+    fields(1, "home", file.home);
+    fields(2, "file", file.file);
+    fields(3, "block", block);
+    fields(4, "generation", generation);
+    fields.any_value(5, "kind", kind);
+  }
   bool operator==(const AppendTask&) const = default;
 };
 

@@ -6,7 +6,7 @@
 #include "core/chunk/disks.h"
 #include "core/env/disk.h"
 #include "core/env/env.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -40,16 +40,14 @@ Task<> LogWitness::run() {
 }
 
 void LogWitness::see(const proto::LogMark& mark) {
-  const Place place{mark.incarnation(), mark.index(), mark.term()};
+  const Place place{mark.incarnation, mark.index.value, mark.term.value};
   if (place <= furthest_) return;
   furthest_ = place;
   advanced_.set();
 }
 
-void LogWitness::tell(proto::LogMark& mark) const {
-  mark.set_incarnation(furthest_.incarnation);
-  mark.set_index(furthest_.index);
-  mark.set_term(furthest_.term);
+proto::LogMark LogWitness::furthest() const {
+  return {furthest_.incarnation, LogIndex(furthest_.index), Term(furthest_.term)};
 }
 
 Task<Result<LogWitness::Place>> LogWitness::read(size_t disk) {

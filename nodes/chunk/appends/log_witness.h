@@ -17,7 +17,7 @@ class Disks;
 }
 
 namespace dogfs::proto {
-class LogMark;
+struct LogMark;
 }
 
 namespace dogfs::nodes {
@@ -32,7 +32,7 @@ class LogWitness {
   Task<> run();
 
   void see(const proto::LogMark& mark);
-  void tell(proto::LogMark& mark) const;
+  proto::LogMark furthest() const;
 
  private:
   struct Place {

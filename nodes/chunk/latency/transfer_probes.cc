@@ -9,8 +9,8 @@
 #include "core/base/mutation.h"
 #include "core/env/nursery.h"
 #include "core/placement/outliers.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 #include "core/rpc/client.h"
 #include "core/rpc/echo.h"
 #include "core/rpc/server.h"
@@ -53,13 +53,13 @@ bool TransferProbes::has_result() const { return time_ && env_.now() <= holds_un
 
 void TransferProbes::tell(proto::HeartbeatRequest& request) const {
   if (!has_result()) return;
-  request.set_transfer_us(proto::microseconds_of(time_));
-  request.set_called_late(called_late_ && env_.now() - *called_late_ <= kTrainHoldsFor);
+  request.transfer_us = proto::microseconds_of(time_);
+  request.called_late = called_late_ && env_.now() - *called_late_ <= kTrainHoldsFor;
 }
 
 void TransferProbes::take(const proto::HeartbeatReply& reply) {
-  suspect_ = reply.transfers_suspect();
-  if (reply.test_transfers()) wanted_.set();
+  suspect_ = reply.transfers_suspect;
+  if (reply.test_transfers) wanted_.set();
 }
 
 Task<> TransferProbes::run() {

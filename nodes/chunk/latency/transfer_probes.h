@@ -14,12 +14,8 @@
 #include "core/env/event.h"
 #include "core/env/network.h"
 #include "core/env/task.h"
+#include "core/proto/messages.h"
 #include "nodes/chunk/latency/link_probes.h"
-
-namespace dogfs::proto {
-class HeartbeatReply;
-class HeartbeatRequest;
-}  // namespace dogfs::proto
 
 namespace dogfs::nodes {
 

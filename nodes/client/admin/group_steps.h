@@ -12,7 +12,7 @@ namespace dogfs::nodes {
 // Repeats the request while the answer is kUnavailable or kUnknown, for up to a minute.
 Task<Result<GroupsView>> change_groups_patiently(Env& env, GroupAdmin& admin, GroupsChange change);
 
-// Is told the plan of each split before the split is made.
+// A callback that receives the plan of each group split before the split is made.
 using SplitWatcher = std::function<void(const GroupsView& planned)>;
 
 // Splits one group in two or, with `into`, as many as it takes to have so many groups. A dry run

@@ -7,14 +7,14 @@
 
 namespace dogfs::nodes {
 
-// Every metadata server reads its file or runs its command for the answer.
+// Asks each metadata server which master keys it has. Each rereads its key file or key command.
 Task<Result<KeyCensus>> take_key_census(Env& env, Client& client, GroupAdmin& admin);
 
-// Fingerprints. They are equal if the ring had the servers' first key already.
+// The fingerprints of the old and the new master key. They are equal if no rotation was needed.
 struct MasterKeyRotation {
   uint64_t from = 0;
   uint64_t to = 0;
-  std::vector<std::string> servers = {};  // that a rotation has checked, by name
+  std::vector<std::string> servers = {};  // names of the servers that the rotation checked
 };
 
 // Wraps the ring with the first key of the servers. kPrecondition: the ring is empty, the servers

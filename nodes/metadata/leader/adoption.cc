@@ -4,7 +4,7 @@
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/adoption.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 #include "nodes/metadata/leader/shard_reports.h"
 
 namespace dogfs::nodes {
@@ -39,22 +39,22 @@ Task<> Adoption::turn(Term) {
 
 void Adoption::reported(const proto::ShardReportRequest& page) {
   if (!is_needed()) return;
-  const NodeId node(page.node());
+  const NodeId node = page.node;
   auto& waiting = candidates_[node];
-  if (page.after() == 0) {  // a new report replaces the previous report
+  if (!page.after) {  // a new report replaces the previous report
     waiting.clear();
     conversions_.forget(node);
   }
   const metadata::Tables& tables = group_.state().tables();
-  for (const auto& shard : page.shards()) {
-    const metadata::FoundShard found{.block = BlockId(shard.block()),
-                                     .index = shard.shard(),
-                                     .generation = Generation(shard.generation()),
-                                     .placement = PlacementVersion(shard.placement_version()),
+  for (const auto& shard : page.shards) {
+    const metadata::FoundShard found{.block = shard.block,
+                                     .index = shard.shard,
+                                     .generation = shard.generation,
+                                     .placement = shard.placement_version,
                                      .node = node,
-                                     .checksum = shard.checksum()};
+                                     .checksum = shard.checksum};
     if (metadata::is_converted_since(tables, found))
-      conversions_.add(found, shard.block_length(), env_.now());
+      conversions_.add(found, shard.block_length, env_.now());
     if (!metadata::is_ahead_of_row(tables, found)) continue;
     // The row marks this very file as damaged. Only a full read of the file can clear that.
     if (tables.block(found.block)->shards[found.index].node == node) continue;

@@ -8,12 +8,9 @@
 #include <map>
 #include <set>
 
+#include "core/proto/messages.h"
 #include "nodes/metadata/leader/found_conversions.h"
 #include "nodes/metadata/leader/leader_loop.h"
-
-namespace dogfs::proto {
-class ShardReportRequest;
-}
 
 namespace dogfs::nodes {
 

@@ -3,8 +3,8 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/damage.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/leader/adoption.h"
 #include "nodes/metadata/leader/append_tasks.h"
@@ -24,40 +24,33 @@ constexpr Duration kRestInReportPage = 5ms;
 
 Testimony testimony_of(const proto::HeartbeatRequest& request) {
   constexpr uint32_t kIncarnationMax = (1u << kIncarnationBits) - 1;
-  const proto::LogMark& mark = request.furthest();
-  Testimony testimony{.node = NodeId(request.node()),
-                      .incarnation = Incarnation(
-                          static_cast<uint16_t>(std::min(mark.incarnation(), kIncarnationMax))),
-                      .furthest = {.index = LogIndex(mark.index()), .term = Term(mark.term())},
-                      .blocks = {}};
-  for (const uint64_t block : request.latest_blocks()) testimony.blocks.emplace_back(block);
-  return testimony;
+  const proto::LogMark mark = request.furthest.value_or(proto::LogMark());
+  return {.node = request.node,
+          .incarnation =
+              Incarnation(static_cast<uint16_t>(std::min(mark.incarnation, kIncarnationMax))),
+          .furthest = {.index = mark.index, .term = mark.term},
+          .blocks = request.latest_blocks};
 }
 
 // A server whose disks may hang keeps no task beyond its time.
 std::set<BlockId> blocks_in_progress(const proto::HeartbeatRequest& request,
                                      const placement::ClusterMap& map) {
-  std::set<BlockId> blocks;
-  const placement::Node* worker = map.find(NodeId(request.node()));
-  if (worker == nullptr || worker->slow == placement::Slowness::kDisks) return blocks;
-  for (const uint64_t block : request.working_on()) blocks.emplace(block);
-  return blocks;
+  const placement::Node* worker = map.find(request.node);
+  if (worker == nullptr || worker->slow == placement::Slowness::kDisks) return {};
+  return {request.working_on.begin(), request.working_on.end()};
 }
 
 // Cuts the page down to these slots. Returns the block id at which the page now ends, or 0 if its
 // end is unchanged.
-uint64_t cut_to_slots(proto::ShardReportRequest& page, metadata::SlotRange slots) {
-  auto& shards = *page.mutable_shards();
-  const auto foreign = [&](const auto& shard) {
-    return !slots.contains(slot_of(BlockId(shard.block())));
-  };
-  shards.erase(std::remove_if(shards.begin(), shards.end(), foreign), shards.end());
-  if (slots.last == metadata::kSlots - 1) return 0;
+BlockId cut_to_slots(proto::ShardReportRequest& page, metadata::SlotRange slots) {
+  std::erase_if(page.shards,
+                [&](const auto& shard) { return !slots.contains(slot_of(shard.block)); });
+  if (slots.last == metadata::kSlots - 1) return {};
   const Slot next(static_cast<uint16_t>(slots.last + 1));
-  const uint64_t end = compose_id<BlockId>(next, Incarnation(0), 0).value - 1;
-  if (!page.last() && page.upto() <= end) return 0;
-  page.set_last(false);
-  page.set_upto(end);
+  const BlockId end = compose_id<BlockId>(next, Incarnation(0), 0).prev();
+  if (!page.last && page.upto <= end) return {};
+  page.last = false;
+  page.upto = end;
   return end;
 }
 
@@ -68,30 +61,29 @@ Task<Result<void>> ChunkWork::hear(proto::HeartbeatRequest request) {
 }
 
 void ChunkWork::note(const proto::HeartbeatRequest& request) {
-  parts_.rollback.heard_heartbeat(NodeId(request.node()), request.report_due());
+  parts_.rollback.heard_heartbeat(request.node, request.report_due);
   parts_.repair.hold(!parts_.rollback.trusted());
 }
 
 Task<> ChunkWork::answer(proto::HeartbeatRequest request, proto::HeartbeatReply& reply, Work work) {
-  const NodeId node(request.node());
-  parts_.rollback.heard_heartbeat(node, request.report_due());
+  const NodeId node = request.node;
+  parts_.rollback.heard_heartbeat(node, request.report_due);
   const auto in_progress = blocks_in_progress(request, parts_.group.state().cluster_map());
   parts_.repair.working_on(node, in_progress);
   parts_.append_tasks.working_on(node, in_progress);
-  if (!request.repair_trouble().empty()) parts_.repair.failed(node, request.repair_trouble());
-  for (const uint64_t block : request.unsalvageable()) parts_.repair.unsalvageable(BlockId(block));
-  if (request.deleted_size() > 0 && co_await record_deleted({node, proto::deleted_shards(request)}))
-    *reply.mutable_confirmed() = request.deleted();
+  if (!request.repair_trouble.empty()) parts_.repair.failed(node, request.repair_trouble);
+  for (const BlockId block : request.unsalvageable) parts_.repair.unsalvageable(block);
+  if (!request.deleted.empty() && co_await record_deleted({node, proto::deleted_shards(request)}))
+    reply.confirmed = request.deleted;
   parts_.repair.hold(!parts_.rollback.trusted());
   if (work == Work::kHandedOut && parts_.rollback.trusted()) {
     add_work(node, reply);
-    for (const auto& task : parts_.rewrites.take(
-             node, {request.rewrites().data(), static_cast<size_t>(request.rewrites_size())}))
-      reply.add_rewrite_tasks(proto::encode_rewrite_task(task));
+    for (const auto& task : parts_.rewrites.take(node, request.rewrites))
+      reply.rewrite_tasks.push_back(proto::encode_rewrite_task(task));
   }
-  if (request.verdicts_size() > 0)
-    reply.set_verdicts_recorded(
-        static_cast<uint32_t>(co_await record_verdicts(node, proto::shard_verdicts(request))));
+  if (!request.verdicts.empty())
+    reply.verdicts_recorded =
+        static_cast<uint32_t>(co_await record_verdicts(node, proto::shard_verdicts(request)));
 }
 
 bool ChunkWork::wants_heartbeats() const {
@@ -112,22 +104,18 @@ std::optional<proto::LogMark> ChunkWork::vouched_mark() const {
   const LogIndex applied = parts_.group.host().applied();
   const auto term = parts_.group.host().core().log().term_at(applied);
   if (!term || !parts_.rollback.vouches()) return std::nullopt;
-  proto::LogMark mark;
-  mark.set_incarnation(parts_.group.state().settings().incarnation.value);
-  mark.set_index(applied.value);
-  mark.set_term(term->value);
-  return mark;
+  return proto::LogMark{parts_.group.state().settings().incarnation.value, applied, *term};
 }
 
 Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReportRequest page) {
   const metadata::StateMachine& state = parts_.group.state();
-  const metadata::SlotRange slots = state.tables().group().slots;
-  if (!slots.contains(slot_of(BlockId(page.after() + 1))))
+  const metadata::SlotRange slots = state.tables().local().slots();
+  if (!slots.contains(slot_of(page.after.next())))
     co_return fail(Code::kUnavailable, "the group has just been split; report again");
-  const uint64_t cut_at = cut_to_slots(page, slots);
+  const BlockId cut_at = cut_to_slots(page, slots);
   const Term term = parts_.group.term();
   proto::ShardReportReply reply;
-  const NodeId node(page.node());
+  const NodeId node = page.node;
   Testimony testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
   for (int budgets = 1;; ++budgets) {
     for (const auto& orphan : compare(state, page, parts_.group.budget(), reply)) {
@@ -136,12 +124,11 @@ Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReport
         parts_.orphans.suspect(node, orphan);
       testimony.blocks.push_back(orphan.block);
     }
-    if (reply.checked() == 0 || budgets == kBudgetsPerReportPage || !takes_more_doubts(reply))
-      break;
+    if (!reply.checked || budgets == kBudgetsPerReportPage || !takes_more_doubts(reply)) break;
     co_await env_.sleep(kRestInReportPage);
-    if (!parts_.group.leads(term) || state.tables().group().slots != slots) break;
+    if (!parts_.group.leads(term) || state.tables().local().slots() != slots) break;
   }
-  if (reply.checked() == 0) reply.set_checked(cut_at);
+  if (!reply.checked) reply.checked = cut_at;
   CO_TRY_VOID(co_await parts_.rollback.hear(std::move(testimony)));
   parts_.adoption.reported(page);
   co_return reply;
@@ -149,27 +136,17 @@ Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReport
 
 void ChunkWork::add_work(NodeId node, proto::HeartbeatReply& reply) {
   add_orders(node, reply);
-  for (const auto& task : parts_.append_tasks.take(node))
-    proto::encode(task, *reply.add_append_tasks());
-  for (const auto& task : parts_.repair.take(node)) proto::encode(task, *reply.add_repair_tasks());
+  for (const auto& task : parts_.append_tasks.take(node)) reply.append_tasks.push_back(task);
+  for (const auto& task : parts_.repair.take(node)) reply.repair_tasks.push_back(task);
 }
 
 // Orders for garbage come first. Orphans get the room that is left.
 void ChunkWork::add_orders(NodeId node, proto::HeartbeatReply& reply) const {
-  const auto add = [&](BlockId block, uint32_t shard, Generation generation,
-                       PlacementVersion until) {
-    auto& row = *reply.add_orders();
-    row.set_block(block.value);
-    row.set_shard(shard);
-    row.set_generation(generation.value);
-    row.set_placement_version(until.value);
-  };
   const size_t most = limits::kDeletionsPerHeartbeatMax;
   const auto garbage = parts_.deletion.orders_for(node, most);
-  for (const auto& order : garbage)
-    add(order.block, order.shard, order.generation, order.placement_version);
+  for (const auto& order : garbage) reply.orders.push_back(order);
   for (const auto& orphan : parts_.orphans.orders_for(node, most - garbage.size()))
-    add(orphan.block, orphan.index, orphan.generation, orphan.until);
+    reply.orders.push_back({orphan.block, orphan.index, orphan.generation, orphan.until});
 }
 
 Task<bool> ChunkWork::record_deleted(metadata::AckDeleted deleted) {
@@ -197,7 +174,7 @@ Task<size_t> ChunkWork::record_verdicts(NodeId node, std::vector<metadata::Shard
   if (verdicts_in_doubt_.erase(node) > 0) parts_.repair.shards_changed();
   // The block may have moved to a new group. The server repeats its verdicts, which are routed
   // there once the split is known.
-  const metadata::SlotRange slots = parts_.group.state().tables().group().slots;
+  const metadata::SlotRange slots = parts_.group.state().tables().local().slots();
   for (const auto& verdict : verdicts)
     if (!slots.contains(slot_of(verdict.block))) co_return 0;
   std::erase_if(verdicts, [&](const metadata::ShardVerdict& verdict) {

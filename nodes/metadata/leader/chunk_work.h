@@ -8,15 +8,12 @@
 #include <set>
 #include <vector>
 
+#include "core/proto/messages.h"
 #include "nodes/metadata/state/metadata_group.h"
 
 namespace dogfs::proto {
-class HeartbeatReply;
-class HeartbeatRequest;
-class LogMark;
-class ShardReportReply;
-class ShardReportRequest;
-}  // namespace dogfs::proto
+struct LogMark;
+}
 
 namespace dogfs::nodes {
 

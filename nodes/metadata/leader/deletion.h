@@ -17,6 +17,7 @@
 
 #include "core/namespace/store/block_set.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 #include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::nodes {
@@ -47,12 +48,7 @@ class DeletionTerm {
 
 class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower {
  public:
-  struct Order {
-    BlockId block;
-    uint32_t shard = 0;
-    Generation generation;
-    PlacementVersion placement_version;
-  };
+  using Order = proto::DeleteOrder;
 
   Deletion(Env& env, DeletionOptions options, MetadataGroup& group)
       : LeaderLoopWith(env, group), RowFollower(group), options_(options) {}
@@ -80,7 +76,9 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   Task<> turn(Term term) override;
   Duration pause() const override { return pause_; }
   bool is_active() const;
-  const metadata::GarbageIndex& garbage() const { return group_.state().tables().garbage(); }
+  const metadata::GarbageIndex& garbage() const {
+    return group_.state().tables().local().garbage();
+  }
   Task<Result<metadata::Reply>> propose(metadata::Operation operation, size_t entries);
   Task<> take_removal_step();
   void queue_new_garbage();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/env/nursery.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
@@ -52,10 +53,10 @@ Task<> MemoryWatch::ask(raft::Member member) {
   Asked& asked = others_.at(member);
   asked = {.again_at = env_.now() + kAskForMemoryEvery};
   // Another server may have taken its address.
-  if (!answer || answer->message.store() != member.store.value) co_return;
+  if (!answer || answer->message.store != member.store) co_return;
   const proto::MetadataStatusReply& said = answer->message;
-  asked.overloaded = said.overloaded();
-  gauge_.hear(member, {said.memory_bytes(), said.memory_needed_bytes(), said.memory_limit_bytes()});
+  asked.overloaded = said.overloaded;
+  gauge_.hear(member, {said.memory_bytes, said.memory_needed_bytes, said.memory_limit_bytes});
 }
 
 }  // namespace dogfs::nodes

@@ -3,17 +3,17 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/cluster/cluster.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 
 namespace dogfs::nodes {
 namespace {
 
 std::string directories_of(const proto::RegisterRequest& request) {
   std::string names;
-  for (const auto& disk : request.disks()) {
+  for (const auto& disk : request.disks) {
     if (!names.empty()) names += ", ";
-    names += disk.name().empty() ? "its data directory" : disk.name().substr(0, 512);
+    names += disk.name.empty() ? "its data directory" : disk.name;
   }
   return names;
 }
@@ -67,7 +67,7 @@ Task<Result<void>> check_runs_once(MetadataGroup& group, Liveness& liveness,
 
 Task<Result<proto::RegisterReply>> register_chunk_server(MetadataGroup& group, Liveness& liveness,
                                                          proto::RegisterRequest request) {
-  CO_TRY(operation, proto::decode(request));
+  CO_TRY(operation, proto::operation_of(request));
   if (operation.kind != placement::NodeKind::kChunk)
     co_return fail(Code::kDenied,
                    "a metadata server joins the group; only a chunk server registers");
@@ -78,7 +78,7 @@ Task<Result<proto::RegisterReply>> register_chunk_server(MetadataGroup& group, L
   CO_TRY_VOID(co_await wait_for_name(group, liveness, operation));
   // Nothing waits between this barrier and the proposal, so the checks see the latest state.
   CO_TRY_VOID(co_await group.host().read_barrier());
-  if (!request.replace_lost() && !MUTANT("M107"))
+  if (!request.replace_lost && !MUTANT("M107"))
     CO_TRY_VOID(
         metadata::check_blank(group.state().cluster_map(), operation, directories_of(request)));
   CO_TRY_VOID(
@@ -88,11 +88,10 @@ Task<Result<proto::RegisterReply>> register_chunk_server(MetadataGroup& group, L
   const auto& registered = std::get<metadata::NodeRegistered>(done);
   liveness.heard(registered.node);
   proto::RegisterReply reply;
-  reply.set_node(registered.node.value);
-  reply.set_map_version(registered.version.value);
+  reply.node = registered.node;
+  reply.map_version = registered.version;
   const auto& map = group.state().cluster_map();
-  for (const auto& start : metadata::restored(map, registered.node, starts))
-    proto::encode(start, *reply.add_restored());
+  reply.restored = metadata::restored(map, registered.node, starts);
   co_return reply;
 }
 

@@ -4,13 +4,9 @@
 // each data directory are counted, to detect a directory that was restored from a copy. Another
 // process with one of a running server's directories, or with a copy, cannot take that server over.
 
+#include "core/proto/messages.h"
 #include "nodes/metadata/leader/liveness.h"
 #include "nodes/metadata/state/metadata_group.h"
-
-namespace dogfs::proto {
-class RegisterReply;
-class RegisterRequest;
-}  // namespace dogfs::proto
 
 namespace dogfs::nodes {
 

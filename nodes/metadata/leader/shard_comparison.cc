@@ -5,13 +5,13 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/store/tables.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 #include "core/repair/rows.h"
 
 namespace dogfs::nodes {
 namespace {
 
-constexpr int kDoubtfulMax = 1000;
+constexpr size_t kDoubtfulMax = 1000;
 
 using metadata::BlockRow;
 using metadata::ShardRow;
@@ -21,16 +21,13 @@ using Named = std::map<std::tuple<uint64_t, uint32_t, uint64_t>, uint32_t>;
 
 Named named_in(const proto::ShardReportRequest& page) {
   Named named;
-  for (const auto& shard : page.shards())
-    named[{shard.block(), shard.shard(), shard.generation()}] = shard.checksum();
+  for (const auto& shard : page.shards)
+    named[{shard.block.value, shard.shard, shard.generation.value}] = shard.checksum;
   return named;
 }
 
 void add_doubtful(BlockId id, const BlockRow& row, uint32_t index, proto::ShardReportReply& reply) {
-  auto& doubtful = *reply.add_doubtful();
-  doubtful.set_block(id.value);
-  doubtful.set_shard(index);
-  doubtful.set_generation(row.generation.value);
+  reply.doubtful.push_back({.block = id, .index = index, .generation = row.generation});
 }
 
 // Older builds report no append logs. So the server is told of each that it must have.
@@ -53,7 +50,7 @@ void compare_block(BlockId id, const BlockRow& row, NodeId node, const Named& na
     const auto found = named.find({id.value, i, row.generation.value});
     const bool there = found != named.end() && found->second == shard.checksum;
     if (there == shard.durable) continue;
-    if (!there) reply.set_missing(reply.missing() + 1);
+    if (!there) ++reply.missing;
     add_doubtful(id, row, i, reply);
   }
 }
@@ -73,17 +70,17 @@ void strike_known(BlockId id, const BlockRow& row, NodeId node, Named& named) {
 }  // namespace
 
 bool takes_more_doubts(const proto::ShardReportReply& reply) {
-  return reply.doubtful_size() < kDoubtfulMax;
+  return reply.doubtful.size() < kDoubtfulMax;
 }
 
 std::vector<metadata::StrayShard> compare(const metadata::StateMachine& state,
                                           const proto::ShardReportRequest& page,
                                           metadata::RowBudget budget,
                                           proto::ShardReportReply& reply) {
-  const NodeId node(page.node());
-  const uint64_t resumed = reply.checked();
-  const BlockId after(std::max(page.after(), resumed));
-  const BlockId end(page.last() ? UINT64_MAX : page.upto());
+  const NodeId node = page.node;
+  const uint64_t resumed = reply.checked.value;
+  const BlockId after = std::max(page.after, reply.checked);
+  const BlockId end(page.last ? UINT64_MAX : page.upto.value);
   Named named = named_in(page);
   // The page before may have ended between two shards of one block.
   if (const auto row = state.tables().block(after)) strike_known(after, *row, node, named);
@@ -93,7 +90,7 @@ std::vector<metadata::StrayShard> compare(const metadata::StateMachine& state,
     if (!takes_more_doubts(reply)) budget.end();
   };
   const BlockId checked = repair::visit_blocks(state, after, budget, visit, end);
-  reply.set_checked(checked.value);
+  reply.checked = checked;
 
   std::vector<metadata::StrayShard> unknown;
   for (const auto& [name, checksum] : named) {
@@ -104,7 +101,7 @@ std::vector<metadata::StrayShard> compare(const metadata::StateMachine& state,
                          .generation = Generation(generation),
                          .until = {}});
   }
-  reply.set_unknown(reply.unknown() + unknown.size());
+  reply.unknown += unknown.size();
   return unknown;
 }
 

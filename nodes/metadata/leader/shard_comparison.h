@@ -7,12 +7,11 @@
 
 #include "core/namespace/state_machine.h"
 #include "core/namespace/store/row_budget.h"
+#include "core/proto/messages.h"
 
 namespace dogfs::proto {
-class ReportedShard;
-class ShardReportReply;
-class ShardReportRequest;
-}  // namespace dogfs::proto
+struct ReportedShard;
+}
 
 namespace dogfs::nodes {
 

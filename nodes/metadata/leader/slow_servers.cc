@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "core/namespace/api/cluster_version.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
+#include "core/proto/cluster_messages.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -34,11 +34,11 @@ Task<> SlowServers::turn(Term) {
 void SlowServers::hear(const placement::Node& node, const proto::HeartbeatRequest& request) {
   if (!in_force()) return;
   Server& server = servers_[node.id];
-  server.round_trip = proto::latency_of(request.round_trip_us());
+  server.round_trip = proto::latency_of(request.round_trip_us);
   links_.hear({node.id}, {server.round_trip, node.slow == Slowness::kLinks}, env_.now());
-  server.transfer = proto::latency_of(request.transfer_us());
+  server.transfer = proto::latency_of(request.transfer_us);
   transfers_.hear({node.id}, {server.transfer, node.slow == Slowness::kLinks}, env_.now());
-  if (request.called_late() || transfers_.watched({node.id})) transfers_doubted_ = env_.now();
+  if (request.called_late || transfers_.watched({node.id})) transfers_doubted_ = env_.now();
   server.disks.clear();
   for (const proto::DiskReport& disk : proto::disk_reports(request)) {
     const bool works = disk.failure.empty();
@@ -131,12 +131,12 @@ Task<> SlowServers::propose_marks() {
 void SlowServers::answer(NodeId node, proto::HeartbeatReply& reply) {
   const auto server = servers_.find(node);
   if (!in_force() || server == servers_.end()) return;
-  pulses_ |= !reply.gatherer().empty();
+  pulses_ |= !reply.gatherer.empty();
   bool measures = false;
   bool has_wanted_disk = false;
   for (uint32_t i = 0; i < server->second.disks.size(); ++i) {
     const Outliers& peers = peers_of(server->second.disks[i]);
-    if (peers.slow({node, i})) reply.add_slow_disks(i);
+    if (peers.slow({node, i})) reply.slow_disks.push_back(i);
     measures |= peers.watched({node, i});
     has_wanted_disk |= peers.wants_peers();
   }
@@ -144,25 +144,25 @@ void SlowServers::answer(NodeId node, proto::HeartbeatReply& reply) {
       witnesses_.size() < kWitnessesMax)
     witnesses_.insert(node);
   const bool witness = witnesses_.contains(node);
-  reply.set_probe_disks(measures || (witness && has_wanted_disk));
+  reply.probe_disks = measures || (witness && has_wanted_disk);
   const bool tests = transfers_.watched({node});
-  reply.set_test_transfers(tests || (witness && compares_transfers()));
-  reply.set_transfers_suspect(tests && !transfers_.slow({node}));
-  if (measures || witness || tests || links_.watched({node})) reply.clear_gatherer();
+  reply.test_transfers = tests || (witness && compares_transfers());
+  reply.transfers_suspect = tests && !transfers_.slow({node});
+  if (measures || witness || tests || links_.watched({node})) reply.gatherer.clear();
 }
 
-void SlowServers::describe(proto::ServerDisks& row) const {
-  const auto server = servers_.find(NodeId(row.node()));
+void SlowServers::describe(proto::DiskReports& row) const {
+  const auto server = servers_.find(row.node);
   if (server == servers_.end()) return;
-  row.set_round_trip_us(proto::microseconds_of(server->second.round_trip));
-  row.set_usual_round_trip_us(proto::microseconds_of(links_.usual()));
+  row.round_trip_us = proto::microseconds_of(server->second.round_trip);
+  row.usual_round_trip_us = proto::microseconds_of(links_.usual());
   if (transfers_.slow({server->first}) && !links_.slow({server->first})) {
-    row.set_transfer_us(proto::microseconds_of(server->second.transfer));
-    row.set_usual_transfer_us(proto::microseconds_of(transfers_.usual()));
+    row.transfer_us = proto::microseconds_of(server->second.transfer);
+    row.usual_transfer_us = proto::microseconds_of(transfers_.usual());
   }
-  for (proto::DiskStatus& disk : *row.mutable_disks())
-    disk.set_usual_latency_us(
-        proto::microseconds_of(peers_of({.rotational = disk.rotational()}).usual()));
+  for (proto::DiskReport& disk : row.disks)
+    disk.usual_latency_us =
+        proto::microseconds_of(peers_of({.rotational = disk.rotational}).usual());
 }
 
 }  // namespace dogfs::nodes

@@ -17,13 +17,12 @@
 #include "core/env/task.h"
 #include "core/placement/cluster_map.h"
 #include "core/placement/outliers.h"
+#include "core/proto/messages.h"
 #include "nodes/metadata/leader/leader_loop.h"
 
 namespace dogfs::proto {
-class HeartbeatReply;
-class HeartbeatRequest;
-class ServerDisks;
-}  // namespace dogfs::proto
+struct DiskReports;
+}
 
 namespace dogfs::nodes {
 
@@ -61,7 +60,7 @@ class SlowServers final : public LeaderLoopWith<SlowServersTerm> {
   // loses its gatherer, because pulses carry no latencies.
   void answer(NodeId node, proto::HeartbeatReply& reply);
   // Adds the latencies of the server's links and of its peers to its row in the status.
-  void describe(proto::ServerDisks& row) const;
+  void describe(proto::DiskReports& row) const;
 
  private:
   Task<> turn(Term term) override;

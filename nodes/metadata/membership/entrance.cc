@@ -4,6 +4,7 @@
 
 #include "core/env/complaint.h"
 #include "core/env/nursery.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/server.h"
 #include "core/rpc/waits.h"
@@ -195,9 +196,7 @@ Task<Result<rpc::Reply>> Entrance::refuse_seeker(rpc::Call call) {
 }
 
 Task<Result<rpc::Reply>> Entrance::tell_status(rpc::Call) {
-  proto::MetadataStatusReply reply;
-  reply.set_node(options_.node.value);
-  reply.set_role("waiting");
+  proto::MetadataStatusReply reply{.node = options_.node, .role = "waiting"};
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }
 

@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/cluster/cluster.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
@@ -197,7 +198,7 @@ Task<Result<void>> GroupService::must_answer(proto::GroupMember member) {
   if (!answer)
     co_return fail(Code::kPrecondition, "{}, which asks to join, does not answer at {}: {}",
                    member.name(), member.address(), answer.error().message);
-  const raft::Member there{NodeId(answer->message.node()), StoreId(answer->message.store())};
+  const raft::Member there{answer->message.node, answer->message.store};
   if (there != member_of(member))
     co_return fail(Code::kPrecondition,
                    "at {} answers {}, not {}, which gave that address; check --listen of both",

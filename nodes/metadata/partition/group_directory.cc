@@ -1,5 +1,6 @@
 #include "nodes/metadata/partition/group_directory.h"
 
+#include "core/proto/group_status.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
@@ -24,7 +25,7 @@ GroupDirectory::Known& GroupDirectory::known(GroupId group) {
   const auto [at, is_new] = groups_.try_emplace(group);
   if (is_new) {
     at->second.status = std::make_shared<proto::GroupStatus>();
-    at->second.status->set_group(group.value);
+    at->second.status->id = group;
     at->second.awaited_since = env_.now();
   }
   return at->second;
@@ -36,13 +37,13 @@ void GroupDirectory::learn(metadata::SlotRange slots) {
 }
 
 void GroupDirectory::note(const proto::GroupStatus& status) {
-  if (status.group() > status.last_slot() || status.last_slot() >= metadata::kSlots) return;
-  learn({static_cast<uint16_t>(status.group()), static_cast<uint16_t>(status.last_slot())});
-  Known& entry = known(GroupId(status.group()));
+  if (status.id.value > status.last_slot || status.last_slot >= metadata::kSlots) return;
+  learn({static_cast<uint16_t>(status.id.value), static_cast<uint16_t>(status.last_slot)});
+  Known& entry = known(status.id);
   // An earlier term counts only if the later leader has fallen silent, as after a rollback.
-  if (status.term() < entry.status->term() && available(GroupId(status.group()))) return;
+  if (status.term < entry.status->term && available(status.id)) return;
   *entry.status = status;
-  if (status.available()) entry.heard = env_.now();
+  if (status.available) entry.heard = env_.now();
 }
 
 std::vector<Address> GroupDirectory::servers() const {
@@ -56,8 +57,8 @@ std::vector<Address> GroupDirectory::servers() const {
 std::vector<Address> GroupDirectory::members(GroupId group) const {
   std::vector<Address> members;
   if (!groups_.contains(group)) return members;
-  for (const proto::GroupMember& member : last_status(group).members())
-    if (const Address& address = peers_.address(NodeId(member.node())); !address.host.empty())
+  for (const proto::GroupVoter& member : last_status(group).voters)
+    if (const Address& address = peers_.address(member.node); !address.host.empty())
       members.push_back(address);
   return members;
 }
@@ -97,9 +98,9 @@ proto::GroupStatus GroupDirectory::status(GroupId group) const {
   const auto at = groups_.find(group);
   proto::GroupStatus status = *at->second.status;
   const auto next = std::next(at);
-  status.set_last_slot((next == groups_.end() ? metadata::kSlots : next->first.value) - 1);
-  status.set_available(available(group));
-  if (!status.available()) status.clear_leader();
+  status.last_slot = (next == groups_.end() ? metadata::kSlots : next->first.value) - 1;
+  status.available = available(group);
+  if (!status.available) status.leader = {};
   return status;
 }
 
@@ -110,7 +111,7 @@ rpc::Reply GroupDirectory::redirect(GroupId group, const RaftHost* host) const {
   const NodeId self = root_.host().core().self().node;
   std::vector<NodeId> others;
   if (const auto at = groups_.find(group); at != groups_.end() && available(group))
-    for (const auto& member : at->second.status->members()) others.emplace_back(member.node());
+    for (const auto& member : at->second.status->voters) others.emplace_back(member.node);
   if (others.empty())
     for (const raft::Member& member : root_.host().core().configuration().voters)
       others.push_back(member.node);
@@ -153,7 +154,7 @@ Error GroupDirectory::unanswered(GroupId group, const Error& cause) const {
 }
 
 std::optional<GroupId> GroupDirectory::missed_coordinator(const metadata::Tables& tables) const {
-  for (const auto& [transaction, lock] : tables.locks())
+  for (const auto& [transaction, lock] : tables.local().groups().locks())
     if (is_missed(transaction.coordinator)) return transaction.coordinator;
   return std::nullopt;
 }
@@ -165,7 +166,7 @@ Error GroupDirectory::locked_out(const metadata::Tables& tables) const {
                                            *missed));
   return {Code::kUnavailable,
           fmt::format("other transactions keep rows of metadata group {} locked; try again",
-                      tables.group().slots.group())};
+                      tables.local().slots().group())};
 }
 
 void GroupDirectory::set_read_server(GroupId group, ReadServer* server) {

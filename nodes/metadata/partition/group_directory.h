@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/namespace/api/slots.h"
+#include "core/proto/messages.h"
 #include "core/rpc/server.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/raft/raft_peers.h"
@@ -17,8 +18,7 @@
 
 namespace dogfs::proto {
 class GroupRequest;
-class GroupStatus;
-}  // namespace dogfs::proto
+}
 
 namespace dogfs::nodes {
 
@@ -33,7 +33,7 @@ class GroupDirectory {
   GroupDirectory(Env& env, MetadataGroup& root, RaftPeers& peers, rpc::Client& client,
                  Address self);
 
-  bool partitioned() const { return root_.state().tables().partitioned(); }
+  bool partitioned() const { return root_.state().tables().local().partitioned(); }
   // Notes this group, and the next group, which begins where these slots end.
   void learn(metadata::SlotRange slots);
   // Takes a status from the group's leader, or relayed by the root group's leader.

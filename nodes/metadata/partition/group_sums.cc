@@ -7,7 +7,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/tables.h"
-#include "core/proto/metadata.pb.h"
+#include "core/proto/group_status.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -30,22 +30,23 @@ void add_list_to(Sums& sums, const auto& parts) {
 
 void describe_sums(const metadata::Tables& tables, proto::GroupStatus& status) {
   if (tables.settings().settings.cluster_version < metadata::kAgingVersion)
-    status.set_counters(metadata::pack(tables.counters()));
-  for (const uint64_t sum : sums_as_list(tables.counters())) status.add_all_counters(sum);
-  for (const uint64_t sum : sums_as_list(tables.space())) status.add_space(sum);
-  status.set_file_bytes(tables.own_use(metadata::kRootDirectory).bytes);
+    status.counters = metadata::pack(tables.local().counters());
+  for (const uint64_t sum : sums_as_list(tables.local().counters()))
+    status.all_counters.push_back(sum);
+  for (const uint64_t sum : sums_as_list(tables.local().space())) status.space.push_back(sum);
+  status.file_bytes = tables.local().usage().below(metadata::kRootDirectory).bytes;
 }
 
 void add_sums(const proto::GroupStatus& told, metadata::ClusterStatus& status) {
   const uint64_t sessions = status.counters.sessions;  // a client has one in each group it uses
-  if (!told.all_counters().empty())
-    add_list_to(status.counters, told.all_counters());
-  else if (const auto older = metadata::unpack<metadata::Counters>(told.counters()))
+  if (!told.all_counters.empty())
+    add_list_to(status.counters, told.all_counters);
+  else if (const auto older = metadata::unpack<metadata::Counters>(told.counters))
     add_list_to(status.counters, sums_as_list(*older));
   status.counters.sessions = sessions;
   // Mutant M4203: the ledger has only the root group's share.
-  if (!MUTANT("M4203")) add_list_to(status.space, told.space());
-  status.file_bytes += told.file_bytes();
+  if (!MUTANT("M4203")) add_list_to(status.space, told.space);
+  status.file_bytes += told.file_bytes;
 }
 
 }  // namespace dogfs::nodes

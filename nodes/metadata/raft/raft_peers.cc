@@ -118,15 +118,12 @@ Task<Result<uint64_t>> RaftPeers::send_piece(Piece piece) {
     co_return fail(Code::kUnavailable, "node {} has no address", piece.offer.envelope.to.node);
   traffic_[piece.offer.envelope.to.node].sent(piece.offer.envelope.group, piece.bytes.size(),
                                               env_.now());
-  proto::RaftSnapshotPieceRequest request;
-  proto::encode(piece.offer, *request.mutable_offer());
-  request.set_file_bytes(piece.file_bytes);
-  request.set_file_checksum(piece.file_checksum);
-  request.set_offset(piece.offset);
-  CO_TRY(answer,
-         co_await client_.call<proto::RaftSnapshotPieceReply>(
-             to, rpc::Method::kRaftSnapshotPiece, request, kPieceLimit, std::move(piece.bytes)));
-  co_return answer.message.next_offset();
+  const Buffer request = rpc::serialize(piece);
+  CO_TRY(answer, co_await client_.call(to, rpc::Method::kRaftSnapshotPiece, request, kPieceLimit,
+                                       std::move(piece.bytes)));
+  proto::RaftSnapshotPieceReply reply;
+  CO_TRY_VOID(rpc::parse(answer.message, reply));
+  co_return reply.next_offset();
 }
 
 const Address& RaftPeers::address(NodeId node) const {

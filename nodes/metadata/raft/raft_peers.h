@@ -15,6 +15,7 @@
 #include "core/base/ids.h"
 #include "core/env/env.h"
 #include "core/env/network.h"
+#include "core/proto/raft_codec.h"
 #include "core/raft/messages.h"
 #include "nodes/metadata/raft/peer_traffic.h"
 
@@ -69,13 +70,7 @@ class RaftPeers {
   uint64_t frames_sent() const { return frames_sent_; }
 
   // One piece of a snapshot file, named by its offer.
-  struct Piece {
-    raft::SnapshotOffer offer;
-    uint64_t file_bytes = 0;
-    uint32_t file_checksum = 0;
-    uint64_t offset = 0;
-    Buffer bytes;
-  };
+  using Piece = proto::RaftSnapshotPieceRequest;
   // Where the receiver wants to go on: file_bytes when all of it is durable and installed there.
   // kUnavailable when the node has no address, otherwise as rpc::Client::call.
   Task<Result<uint64_t>> send_piece(Piece piece);

@@ -211,15 +211,12 @@ void RaftServer::receive_messages(const rpc::Call& call) {
 Task<Result<rpc::Reply>> RaftServer::receive_snapshot_piece(rpc::Call call) {
   proto::RaftSnapshotPieceRequest request;
   CO_TRY_VOID(rpc::parse(call.message, request));
-  CO_TRY(offer, proto::decode(request.offer()));
-  if (!is_in_own_name(call.peer.principal, offer.envelope))
+  CO_TRY_VOID(proto::validate(request.offer));
+  if (!is_in_own_name(call.peer.principal, request.offer.envelope))
     co_return fail(Code::kDenied, "{} sent a snapshot in the name of another member",
                    call.peer.principal.to_string());
-  CO_TRY(next, co_await groups_.receive_snapshot_piece({.offer = std::move(offer),
-                                                        .file_bytes = request.file_bytes(),
-                                                        .file_checksum = request.file_checksum(),
-                                                        .offset = request.offset(),
-                                                        .bytes = std::move(call.bulk)}));
+  request.bytes = std::move(call.bulk);
+  CO_TRY(next, co_await groups_.receive_snapshot_piece(std::move(request)));
   proto::RaftSnapshotPieceReply reply;
   reply.set_next_offset(next);
   co_return rpc::Reply{rpc::serialize(reply), {}};

@@ -8,10 +8,7 @@
 
 #include "core/base/error.h"
 #include "core/base/ids.h"
-
-namespace dogfs::proto {
-class HeartbeatRequest;
-}
+#include "core/proto/messages.h"
 
 namespace dogfs::nodes {
 

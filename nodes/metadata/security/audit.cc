@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "core/env/telemetry.h"
+#include "core/proto/group_status.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
 #include "core/proto/root_key.pb.h"
@@ -115,12 +116,13 @@ std::string audit_detail(const proto::ChangeTrustRequest& asked) {
 
 // Empty if the request changes nothing.
 std::string audit_detail(const proto::ChangeGroupsRequest& asked) {
-  using Request = proto::ChangeGroupsRequest;
-  if (asked.dry_run() || asked.action() == Request::SHOW) return {};
-  if (asked.action() == Request::SPLIT) return fmt::format("split at slot {}", asked.at());
-  if (asked.action() == Request::MOVE)
-    return fmt::format("move group {} to {}", asked.group(), fmt::join(asked.servers(), ", "));
-  return asked.action() == Request::AUTO_ON ? "auto on" : "auto off";
+  using enum proto::ChangeGroupsRequest::Action;
+  if (asked.dry_run || asked.action == kShow) return {};
+  if (asked.action == kSplit) return fmt::format("split at slot {}", asked.at);
+  if (asked.action == kMove)
+    return fmt::format("move group {} to {}", asked.group.value_or(kRootGroup),
+                       fmt::join(asked.servers, ", "));
+  return asked.action == kAutoOn ? "auto on" : "auto off";
 }
 
 std::string audit_detail(const rpc::Call& call) {

@@ -1,6 +1,7 @@
 #include "core/proto/cluster_codec.h"
 
-#include "core/proto/cluster.pb.h"
+#include "core/proto/admin_messages.h"
+#include "core/proto/cluster_messages.h"
 
 #include "tests/doctest.h"
 
@@ -23,28 +24,39 @@ placement::Node some_node() {
   return node;
 }
 
+template <class Message>
+Result<Message> as_received(const Message& sent) {
+  Message message;
+  TRY_VOID(from_wire(to_wire(sent), message));
+  return message;
+}
+
+Result<placement::MapChanges> received_map(const placement::Node& node) {
+  TRY(reply, as_received(HeartbeatReply{.map = {{MapVersion(9), true, {node}}}}));
+  TRY_VOID(validate(*reply.map));
+  return *reply.map;
+}
+
 TEST_CASE("cluster map changes come back as they were") {
-  const placement::MapChanges changes{MapVersion(9), true, {some_node()}};
-  MapChanges message;
-  encode(changes, message);
-  const auto back = decode(message);
+  const auto back = received_map(some_node());
   REQUIRE(back);
   CHECK_EQ(back->version, MapVersion(9));
   CHECK(back->full);
-  CHECK((back->nodes == changes.nodes));
+  CHECK((back->nodes == std::vector{some_node()}));
 }
 
 TEST_CASE("a node that cannot be is refused") {
-  MapChanges message;
-  encode({MapVersion(9), false, {some_node()}}, message);
-  message.mutable_nodes(0)->set_state(250);
-  CHECK_FALSE(decode(message));
-  message.mutable_nodes(0)->set_state(256 + 1);  // must not be cut down to a valid state
-  CHECK_FALSE(decode(message));
-  message.mutable_nodes(0)->set_state(1);
-  CHECK(decode(message));
-  message.mutable_nodes(0)->set_address("nowhere");
-  CHECK_FALSE(decode(message));
+  placement::Node node = some_node();
+  node.state = static_cast<placement::NodeState>(250);
+  CHECK_FALSE(received_map(node));
+  std::string bytes = to_wire(HeartbeatReply{.map = {{.nodes = {node}}}});
+  bytes.replace(bytes.find("\xfa\x01"), 2, "\x81\x02");  // 257 must not be cut down to 1
+  HeartbeatReply reply;
+  CHECK_FALSE(from_wire(bytes, reply));
+  node.state = placement::NodeState::kLive;
+  CHECK(received_map(node));
+  node.address = "nowhere";
+  CHECK_FALSE(received_map(node));
 }
 
 TEST_CASE("what a chunk server says of its disks and its compactions comes back as it was") {
@@ -52,9 +64,15 @@ TEST_CASE("what a chunk server says of its disks and its compactions comes back 
                             .name = "chunk-3",
                             .disks = {{.name = "disk-1", .failure = "gone", .used_bytes = 5}},
                             .compacted = {.blocks = 3, .bytes = 40'000}};
-  ServerDisks message;
-  encode(reports, message);
-  CHECK((decode(message) == reports));
+  CHECK((as_received(MetadataStatusReply{.disks = {reports}}).value().disks.at(0) == reports));
+}
+
+TEST_CASE("the texts of a disk are cut, and a failed disk always has a reason") {
+  HeartbeatRequest request{.disks = {{.name = std::string(600, 'x')}}};
+  CHECK_LT(to_wire(request).size(), 520u);
+  REQUIRE(from_wire("\x22\xdd\x04\x18\x01\x22\xd8\x04" + std::string(600, 'x'), request));
+  CHECK_EQ(request.disks.at(0).name.size(), 512u);
+  CHECK_EQ(request.disks.at(0).failure, "it failed");
 }
 
 TEST_CASE("a task for an append block comes back as it was, and an unknown kind is none") {
@@ -62,48 +80,33 @@ TEST_CASE("a task for an append block comes back as it was, and an unknown kind 
                                   .block = BlockId(9),
                                   .generation = Generation(1),
                                   .kind = metadata::AppendTaskKind::kConvert};
-  AppendTask message;
-  encode(task, message);
-  const auto back = decode(message);
-  REQUIRE(back);
-  CHECK((*back == task));
+  HeartbeatReply reply{.append_tasks = {task}};
+  CHECK((as_received(reply).value().append_tasks.at(0) == task));
+  CHECK(is_valid(task));
   for (const uint32_t kind : {0, 3}) {
-    message.set_kind(kind);
-    CHECK(decode(message).error().is(Code::kUnsupported));
+    reply.append_tasks[0].kind = static_cast<metadata::AppendTaskKind>(kind);
+    CHECK_FALSE(is_valid(as_received(reply).value().append_tasks.at(0)));
   }
 }
 
 TEST_CASE("text that is no UTF-8 gets an error of its own, not a broken message") {
-  RegisterRequest request;
-  request.set_name("chunk-\xff");
-  request.set_address("\xff:1");
-  request.set_zone("\xff");
-  RegisterRequest received;
-  CHECK(received.ParseFromString(request.SerializeAsString()));
-  MapChanges message;
-  encode({MapVersion(9), false, {some_node()}}, message);
-  message.mutable_nodes(0)->set_zone("\xff");
-  MapChanges changes;
-  REQUIRE(changes.ParseFromString(message.SerializeAsString()));
-  const auto refused = decode(changes);
+  CHECK(as_received(RegisterRequest{.name = "chunk-\xff", .address = "\xff:1", .zone = "\xff"}));
+  placement::Node node = some_node();
+  node.zone = "\xff";
+  const auto refused = received_map(node);
   REQUIRE_FALSE(refused);
   CHECK_EQ(refused.error().code, Code::kInvalid);
   CHECK(refused.error().message.contains("zone"));
 }
 
 TEST_CASE("a registration names a kind and a disk, and failed disks do not count") {
-  RegisterRequest request;
-  request.set_name("chunk-1");
-  CHECK_FALSE(decode(request));
-  request.set_kind(2);
-  CHECK_FALSE(decode(request));
-  auto* disk = request.add_disks();
-  disk->set_capacity_bytes(100);
-  disk->set_used_bytes(7);
-  auto* failed = request.add_disks();
-  failed->set_capacity_bytes(100);
-  failed->set_failed(true);
-  const auto node = decode(request);
+  RegisterRequest request{.name = "chunk-1"};
+  CHECK_FALSE(operation_of(request));
+  request.kind = placement::NodeKind::kChunk;
+  CHECK_FALSE(operation_of(request));
+  request.disks = {{.capacity_bytes = 100, .used_bytes = 7},
+                   {.failure = "gone", .capacity_bytes = 100}};
+  const auto node = operation_of(request);
   REQUIRE(node);
   CHECK_EQ(node->capacity_bytes, 100u);
   CHECK_EQ(node->used_bytes, 7u);

@@ -47,6 +47,10 @@ void Golden::check_if_kept(const std::string& name, const std::string& text) {
   if (kept_.contains(name) || std::getenv("DOGFS_REWRITE") != nullptr) check_text(name, text);
 }
 
+std::string Golden::kept(const std::string& name) const {
+  return kept_.contains(name) ? kept_.at(name) : "";
+}
+
 void Golden::finish() const {
   for (const auto& [name, bytes] : kept_) {
     CHECK_MESSAGE(checked_.contains(name), path_ << " has " << name << ", which nothing encodes");

@@ -21,6 +21,8 @@ class Golden {
   void check_text(const std::string& name, const std::string& text);
   // Likewise, but passes what is not kept yet.
   void check_if_kept(const std::string& name, const std::string& text);
+  // The text under the name, or an empty text.
+  std::string kept(const std::string& name) const;
   // Fails the test when a name of the file was not checked.
   void finish() const;
 

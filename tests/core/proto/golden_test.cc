@@ -6,14 +6,11 @@
 #include "core/base/buffer.h"
 #include "core/namespace/store/response_coding.h"
 #include "core/namespace/store/schema.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/cluster_codec.h"
 #include "core/proto/namespace_codec.h"
-#include "core/proto/raft.pb.h"
 #include "core/proto/raft_codec.h"
 
 #include "tests/core/proto/golden_examples.h"
-#include "tests/core/proto/schema_fields.h"
 
 #include "tests/doctest.h"
 
@@ -165,24 +162,19 @@ TEST_CASE("parts of an export have the bytes that they always had") {
   golden.finish();
 }
 
-template <class Message, class Value>
-std::string wire(const Value& value) {
-  Message message;
-  encode(value, message);
-  return message.SerializeAsString();
-}
+std::string wire(const auto& value) { return WireWriter::measured_bytes_of(value); }
 
 TEST_CASE("what servers report has the bytes that it always had") {
   Golden golden("reports");
   Distinct next;
-  golden.check("map", wire<MapChanges>(placement::MapChanges{next, true, {node_example()}}));
+  golden.check("map", wire(placement::MapChanges{next, true, {node_example()}}));
   golden.check(
       "verdict",
-      wire<proto::ShardVerdict>(metadata::ShardVerdict{
+      wire(metadata::ShardVerdict{
           .block = next, .index = next, .generation = next, .sound = true, .checksum = next}));
   golden.check(
       "task",
-      wire<proto::AppendTask>(metadata::AppendTask{
+      wire(metadata::AppendTask{
           .file = next, .block = next, .generation = next, .kind = AppendTaskKind::kConvert}));
   const DiskReport disk{.name = "/data/a",
                         .failure = "it burnt",
@@ -195,10 +187,10 @@ TEST_CASE("what servers report has the bytes that it always had") {
                         .logs_scrubbed = next};
   golden.check(
       "disks",
-      wire<ServerDisks>(DiskReports{
+      wire(DiskReports{
           .node = next, .name = "chunk-3", .disks = {disk, {}}, .compacted = {next, next}}));
   golden.check("disks.freeing",
-               wire<ServerDisks>(DiskReports{
+               wire(DiskReports{
                    .node = next, .name = "", .disks = {}, .freeing = {next, next, next, next}}));
   golden.finish();
 }
@@ -231,7 +223,7 @@ TEST_CASE("messages of raft have the bytes that they always had") {
     CHECK((decode_raft_frame(frames[0]) == std::vector{message}));
   }
   golden.check("snapshot",
-               wire<RaftSnapshotOffer>(raft::SnapshotOffer{
+               wire(raft::SnapshotOffer{
                    envelope, {position(), {{member()}, {member()}, {member()}, {member()}}}}));
   golden.finish();
 }
@@ -395,19 +387,6 @@ TEST_CASE("keys have the bytes that they always had") {
   golden.check("settings", key::settings());
   golden.check("node", key::node(NodeId(1003)));
   golden.finish();
-}
-
-// Messages that nodes fill in themselves: their schema is all that says what bytes they have.
-TEST_CASE("no field of a message changed its number, type or name") {
-  for (const std::string file : {"append", "chunk", "cluster", "metadata", "namespace", "raft",
-                                 "root_key", "rpc", "trust"}) {
-    Golden golden("schema_" + file);
-    for (const SchemaField& field : schema_fields(file)) {
-      golden.check_if_kept(fmt::format("{}.{}", field.message, field.number),
-                           fmt::format("{} {} {}", field.name, field.type, field.label));
-    }
-    golden.finish();
-  }
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 
 #include "core/base/limits.h"
 #include "core/base/random.h"
-#include "core/proto/raft.pb.h"
 
 #include "tests/doctest.h"
 
@@ -142,78 +141,60 @@ TEST_CASE("many messages go in few frames, none over the limit") {
   CHECK_EQ(count, messages.size());
 }
 
-// A frame with one message that is right but for what `spoil` does to it.
-template <class Spoil>
-Result<std::vector<Message>> decode_spoiled(Spoil spoil) {
-  RaftMessages frame;
-  RaftMessage& message = *frame.add_messages();
-  message.mutable_envelope()->mutable_from()->set_node(1);
-  message.mutable_envelope()->mutable_from()->set_store(11);
-  message.mutable_envelope()->mutable_to()->set_node(2);
-  message.mutable_envelope()->mutable_to()->set_store(22);
-  message.mutable_append_request()->add_entries()->set_kind(1);
-  spoil(message, frame);
-  return decode_raft_frame(Buffer::take(frame.SerializeAsString()));
+Code refusal_of_frame(std::vector<Message> messages) {
+  const auto decoded =
+      decode_raft_frame(Buffer::take(WireWriter::bytes_of(RaftMessages{std::move(messages)})));
+  return decoded ? Code() : decoded.error().code;
 }
 
 TEST_CASE("a frame that breaks a bound or names nobody is refused with its reason") {
-  const auto code = [](const auto& result) { return result ? Code() : result.error().code; };
-  CHECK(decode_spoiled([](RaftMessage&, RaftMessages&) {}).has_value());
-  CHECK_EQ(code(decode_spoiled([](RaftMessage& m, RaftMessages&) { m.clear_envelope(); })),
+  const Message good{draw_offer().envelope, raft::AppendRequest{.entries = {raft::Entry()}}};
+  CHECK((refusal_of_frame({good}) == Code()));
+  CHECK_EQ(refusal_of_frame({{{}, good.body}}), Code::kInvalid);
+  Message storeless = good;
+  storeless.envelope.to.store = {};
+  CHECK_EQ(refusal_of_frame({storeless}), Code::kInvalid);
+  CHECK_EQ(refusal_of_frame(std::vector(limits::kRaftMessagesPerFrameMax + 1, good)),
            Code::kInvalid);
-  CHECK_EQ(code(decode_spoiled([](RaftMessage& m, RaftMessages&) {
-             m.mutable_envelope()->mutable_to()->set_store(0);
-           })),
+
+  std::string later = WireWriter::bytes_of(RaftMessages{{{good.envelope, raft::TimeoutNow()}}});
+  later[later.size() - 2] = 15 << 3 | 2;  // the body's tag
+  CHECK_EQ(decode_raft_frame(Buffer::take(later)).error().code, Code::kUnsupported);
+
+  const auto refusal = [&](const raft::AppendRequest& append) {
+    return refusal_of_frame({{good.envelope, append}});
+  };
+  CHECK_EQ(refusal({.entries = {{.kind = raft::EntryKind{4}}}}), Code::kUnsupported);
+  CHECK_EQ(refusal({.previous = {LogIndex(UINT64_MAX), {}}, .entries = {raft::Entry()}}),
            Code::kInvalid);
-  CHECK_EQ(code(decode_spoiled([](RaftMessage& m, RaftMessages&) { m.clear_body(); })),
-           Code::kUnsupported);
-  CHECK_EQ(code(decode_spoiled([](RaftMessage& m, RaftMessages&) {
-             m.mutable_append_request()->mutable_entries(0)->set_kind(4);
-           })),
-           Code::kUnsupported);
-  CHECK_EQ(code(decode_spoiled([](RaftMessage& m, RaftMessages&) {
-             m.mutable_append_request()->mutable_previous()->set_index(UINT64_MAX);
-           })),
+  CHECK_EQ(refusal({.entries = std::vector<raft::Entry>(limits::kAppendEntriesMax + 1)}),
            Code::kInvalid);
-  CHECK_EQ(code(decode_spoiled([](RaftMessage& m, RaftMessages&) {
-             for (size_t i = 0; i < limits::kAppendEntriesMax; ++i) {
-               m.mutable_append_request()->add_entries()->set_kind(1);
-             }
-           })),
-           Code::kInvalid);
-  CHECK_EQ(code(decode_spoiled([](RaftMessage& m, RaftMessages&) {
-             *m.mutable_append_request()->mutable_entries(0)->mutable_payload() =
-                 std::string(limits::kProposalBytesMax + 1, 'x');
-           })),
-           Code::kInvalid);
-  CHECK_EQ(code(decode_spoiled([](RaftMessage& m, RaftMessages& frame) {
-             const RaftMessage copy = m;
-             for (size_t i = 0; i < limits::kRaftMessagesPerFrameMax; ++i) {
-               *frame.add_messages() = copy;
-             }
-           })),
-           Code::kInvalid);
+  const Buffer large = Buffer::take(std::string(limits::kProposalBytesMax + 1, 'x'));
+  CHECK_EQ(refusal({.entries = {{.payload = large}}}), Code::kInvalid);
 }
 
 TEST_CASE("a snapshot offer survives the wire, and an impossible one is refused") {
-  RaftSnapshotOffer wire;
-  encode(draw_offer(), wire);
-  CHECK((*decode(wire) == draw_offer()));
+  RaftSnapshotPieceRequest piece;
+  const auto arrives = [&](const raft::SnapshotOffer& offer) {
+    return from_wire(to_wire(RaftSnapshotPieceRequest{.offer = offer}), piece) &&
+           validate(piece.offer);
+  };
+  CHECK(arrives(draw_offer()));
+  CHECK((piece.offer == draw_offer()));
 
-  RaftSnapshotOffer unsorted = wire;
-  unsorted.mutable_configuration()->mutable_voters()->SwapElements(0, 1);
-  CHECK_FALSE(decode(unsorted).has_value());
-  RaftSnapshotOffer nobody = wire;
-  nobody.mutable_configuration()->clear_voters();
-  CHECK_FALSE(decode(nobody).has_value());
-  RaftSnapshotOffer nowhere = wire;
-  nowhere.clear_last();
-  CHECK_FALSE(decode(nowhere).has_value());
-  RaftSnapshotOffer crowd = wire;
-  for (size_t i = 0; i < limits::kGroupMembersMax; ++i) {
-    crowd.mutable_configuration()->add_learners()->set_node(static_cast<uint32_t>(100 + i));
-  }
-  CHECK_FALSE(decode(crowd).has_value());
+  raft::SnapshotOffer unsorted = draw_offer();
+  std::swap(unsorted.snapshot.configuration.voters[0], unsorted.snapshot.configuration.voters[1]);
+  CHECK_FALSE(arrives(unsorted));
+  raft::SnapshotOffer nobody = draw_offer();
+  nobody.snapshot.configuration.voters.clear();
+  CHECK_FALSE(arrives(nobody));
+  raft::SnapshotOffer nowhere = draw_offer();
+  nowhere.snapshot.last = {};
+  CHECK_FALSE(arrives(nowhere));
+  raft::SnapshotOffer crowd = draw_offer();
+  for (uint32_t i = 0; i < limits::kGroupMembersMax; ++i)
+    crowd.snapshot.configuration.learners.push_back({NodeId(100 + i), StoreId(1)});
+  CHECK_FALSE(arrives(crowd));
 }
 
 }  // namespace

@@ -1,8 +1,6 @@
 #include "tests/core/proto/schema_fields.h"
 
-#include <algorithm>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <regex>
 
@@ -46,11 +44,6 @@ std::vector<SchemaField> schema_fields(std::string_view name) {
       out.push_back(*std::move(field));
     }
   }
-  if (name == "namespace")  // one schema in several files
-    for (const char* part :
-         {"namespace_operations", "namespace_rewriting", "namespace_replies", "namespace_queries",
-          "namespace_snapshots", "protection", "namespace_schedules"})
-      std::ranges::move(schema_fields(part), std::back_inserter(out));
   return out;
 }
 

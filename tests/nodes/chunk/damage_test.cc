@@ -8,7 +8,7 @@
 #include "core/chunk/append_file.h"
 #include "core/chunk/shard_file.h"
 #include "core/namespace/api/cluster_version.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 
 #include "tests/nodes/local_cluster.h"
 
@@ -224,7 +224,7 @@ class FailedDiskWorld : public DamageWorld {
   FailedDiskWorld() : DamageWorld({.disks = 2}) {
     const NodeId server = cluster.metadata.machine.cluster_map().find("chunk-2")->id;
     cluster.metadata.on_heartbeat = [this, server](const proto::HeartbeatRequest& request, auto&) {
-      if (NodeId(request.node()) == server) failed = request.disks(1).failed();
+      if (request.node == server) failed = !request.disks[1].failure.empty();
     };
     for (uint64_t i = 0; i < 8; ++i) put(fmt::format("/f{}", i), i);
   }
@@ -316,7 +316,7 @@ TEST_CASE("files that are removed while the scrub reads them are no damage") {
       {.disks = 2, .scrub = {.bytes_per_second = limits::kGiB, .delay = 1s, .every = 20ms}});
   uint64_t doubted = 0;
   world.cluster.metadata.on_heartbeat = [&](const proto::HeartbeatRequest& request, auto&) {
-    for (const auto& disk : request.disks()) doubted += disk.doubted();
+    for (const auto& disk : request.disks) doubted += disk.doubted;
   };
   for (uint64_t i = 0; i < 30; ++i) world.put(fmt::format("/f{}", i), i);
   // A removal waits for the sync of its directory, and many reads fit into that.
@@ -338,7 +338,7 @@ TEST_CASE("the leader has heard of damage when the reader has its answer") {
     uint64_t doubts = 0;
     bool heard = false;
     world.cluster.metadata.on_heartbeat = [&](const proto::HeartbeatRequest& request, auto&) {
-      doubts = request.doubts();
+      doubts = request.doubts;
       heard = heard || doubts > 0;
     };
     REQUIRE(world.cluster.chunk(1).disk_image().rot(world.shards(1).at(0), 100, 2));
@@ -358,8 +358,7 @@ TEST_CASE("a put that a full server refuses goes on with others") {
   auto& model = world.cluster.metadata;
   model.on_heartbeat = [&](const proto::HeartbeatRequest& request, auto&) {
     const proto::DiskTotals space = proto::disk_totals(request);
-    model.apply(
-        metadata::SetNodeSpace{NodeId(request.node()), space.capacity_bytes, space.used_bytes});
+    model.apply(metadata::SetNodeSpace{request.node, space.capacity_bytes, space.used_bytes});
   };
   auto& image = world.cluster.chunk(1).disk_image();
   const uint64_t capacity = image.capacity();
@@ -380,15 +379,15 @@ class SalvageWorld : public DamageWorld {
   SalvageWorld() : DamageWorld({.chunks = 3, .policy = "rs-2-1", .cell_bytes = 64 * limits::kKiB}) {
     // So that shards are written with units of checksums.
     cluster.metadata.on_heartbeat = [](const auto&, proto::HeartbeatReply& reply) {
-      reply.set_cluster_version(metadata::kPlacementsVersion);
+      reply.cluster_version = metadata::kPlacementsVersion;
     };
     cluster.world.run_for(1s);
     put("/f", 7);
     block_ = cluster.metadata.machine.locate("/f", {0, 1})->blocks.at(0);
     cluster.metadata.on_heartbeat = [this](const auto& request, auto& reply) {
-      unsalvageable.insert(request.unsalvageable().begin(), request.unsalvageable().end());
-      if (NodeId(request.node()) == block_.shards[0].node && std::exchange(due_, false))
-        proto::encode(task(), *reply.add_repair_tasks());
+      unsalvageable.insert(request.unsalvageable.begin(), request.unsalvageable.end());
+      if (request.node == block_.shards[0].node && std::exchange(due_, false))
+        reply.repair_tasks.push_back(task());
     };
   }
   int server(uint32_t shard) const { return block_.shards[shard].name.back() - '0'; }
@@ -404,7 +403,7 @@ class SalvageWorld : public DamageWorld {
     cluster.world.run_for(20s);
   }
 
-  std::set<uint64_t> unsalvageable;
+  std::set<BlockId> unsalvageable;
 
  private:
   metadata::RepairTask task() const {
@@ -456,7 +455,7 @@ TEST_CASE("a server that has run out of repairs asks for more at once") {
     worker = commit->shards.at(0).node;
   };
   model.on_heartbeat = [&, lead = model.on_heartbeat](const auto& request, auto& reply) {
-    if (NodeId(request.node()) == worker) asked = std::min(asked, world.cluster.world.now());
+    if (request.node == worker) asked = std::min(asked, world.cluster.world.now());
     lead(request, reply);
   };
   world.salvage();

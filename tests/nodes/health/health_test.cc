@@ -169,7 +169,7 @@ TEST_CASE("status names a server that refuses requests for overload") {
 
 TEST_CASE("status warns of a group that one machine would stop, and of groups that disagree") {
   Examined cluster;
-  std::vector<GroupSummary::Voter> servers;
+  std::vector<proto::GroupVoter> servers;
   for (const char* host : {"a", "a", "b", "b", "c"}) {
     const NodeId id(static_cast<uint32_t>(101 + servers.size()));
     const std::string name = fmt::format("meta-{}", id.value);

@@ -4,7 +4,7 @@
 #include "core/base/random.h"
 #include "core/namespace/store/block_set.h"
 #include "core/namespace/store/tables.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 #include "nodes/metadata/leader/due_queue.h"
 #include "nodes/metadata/leader/shard_comparison.h"
 
@@ -50,8 +50,8 @@ TEST_CASE("a queue gives each id once, when its time has come") {
 TEST_CASE("a shard report that is compared in small budgets finds each difference once") {
   metadata::StateMachine state;
   proto::ShardReportRequest page;
-  page.set_node(7);
-  page.set_last(true);
+  page.node = NodeId(7);
+  page.last = true;
   const metadata::BlockRow row{.state = metadata::BlockState::kSealed,
                                .policy = *placement::Policy::parse("rep-1"),
                                .generation = Generation(1),
@@ -61,21 +61,19 @@ TEST_CASE("a shard report that is compared in small budgets finds each differenc
     state.tables().put(metadata::FileHandle{InodeId(150), InodeId(id)},
                        {.state = metadata::FileState::kPublished, .policy = row.policy});
     if (id <= 100) continue;
-    auto& shard = *page.add_shards();
-    shard.set_block(id);
-    shard.set_generation(1);
+    page.shards.push_back({.block = BlockId(id), .generation = Generation(1)});
   }
   uint64_t rows = 0;
-  state.tables().count_reads(&rows);
+  state.tables().store().count_reads(&rows);
   proto::ShardReportReply reply;
   size_t unknown = 0;
   do {
     rows = 0;
     unknown += compare(state, page, {rows, 20}, reply).size();
     CHECK_LT(rows, 60);
-  } while (reply.checked() != 0);
-  CHECK_EQ(reply.missing(), 100);
-  CHECK_EQ(reply.unknown(), 50);
+  } while (reply.checked);
+  CHECK_EQ(reply.missing, 100);
+  CHECK_EQ(reply.unknown, 50);
   CHECK_EQ(unknown, 50);
 }
 

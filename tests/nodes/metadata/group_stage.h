@@ -10,7 +10,6 @@
 #include <set>
 
 #include "core/env/nursery.h"
-#include "core/proto/cluster.pb.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/message_codec.h"

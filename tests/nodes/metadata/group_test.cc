@@ -1,5 +1,6 @@
 // Who belongs to the metadata servers' group: they join, come back, are removed, replaced and made
 // to lead, by themselves or by an operator.
+#include "core/proto/cluster_messages.h"
 #include "sim/world/disk_model.h"
 
 #include "tests/nodes/metadata/group_stage.h"
@@ -433,11 +434,11 @@ Task<> claim_a_name(Stage& stage, rpc::Client& stranger) {
   join.mutable_self()->set_name("meta-1");
   join.mutable_self()->set_address("nowhere:1");
   proto::RegisterRequest enter;
-  enter.set_kind(static_cast<uint32_t>(placement::NodeKind::kMetadata));
-  enter.set_name("meta-1");
-  enter.set_store(7);
-  enter.set_address("nowhere:1");
-  enter.add_disks();
+  enter.kind = placement::NodeKind::kMetadata;
+  enter.name = "meta-1";
+  enter.store = StoreId(7);
+  enter.address = "nowhere:1";
+  enter.disks.emplace_back();
   for (uint32_t number = 1; number <= kFirstServers; ++number) {
     const auto joined = co_await stranger.call(address_of(number), rpc::Method::kJoinGroup,
                                                rpc::serialize(join), 1s);

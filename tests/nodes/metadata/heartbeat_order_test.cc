@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 
 #include "tests/doctest.h"
 
@@ -13,9 +13,9 @@ TEST_CASE("a heartbeat is refused only if a later one of the same start has over
   HeartbeatOrder order;
   const auto admits = [&order](uint32_t node, uint32_t life, uint64_t number) {
     proto::HeartbeatRequest request;
-    request.set_node(node);
-    request.set_life(life);
-    request.set_number(number);
+    request.node = NodeId(node);
+    request.life = life;
+    request.number = number;
     return order.admit(request).has_value();
   };
   CHECK(admits(4, 77, 6));

@@ -7,7 +7,7 @@
 #include "core/env/nursery.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/store/tables.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/leader/append_tasks.h"
 #include "nodes/metadata/leader/deletion.h"
@@ -171,7 +171,7 @@ Task<> name_uploads_early(Leader& leader) {
     co_await leader.hear_for(NodeId(11), 600ms);
     co_await leader.must(start, client);
     co_await leader.hear_for(NodeId(11), 5200ms);
-    CHECK(leader.group->state().tables().uploads().contains(file));
+    CHECK(leader.group->state().tables().local().leases().uploads().contains(file));
   }
 }
 
@@ -205,13 +205,13 @@ TEST_CASE("a silent chunk server is suspect, then dead, and live again when it i
 // A chunk server at its start; `node` 0 when its data directory is blank.
 proto::RegisterRequest chunk_server(uint32_t node, uint64_t store, std::string host) {
   proto::RegisterRequest request;
-  request.set_node(node);
-  request.set_kind(static_cast<uint32_t>(placement::NodeKind::kChunk));
-  request.set_name("chunk-1");
-  request.set_store(store);
-  request.set_address(host + ":1");
-  request.set_newest_version(newest_cluster_version());
-  request.add_disks()->set_name("/srv/disk");
+  request.node = NodeId(node);
+  request.kind = placement::NodeKind::kChunk;
+  request.name = "chunk-1";
+  request.store = StoreId(store);
+  request.address = host + ":1";
+  request.newest_version = newest_cluster_version();
+  request.disks.push_back({.name = "/srv/disk"});
   return request;
 }
 
@@ -227,20 +227,20 @@ Task<> blank_server(Leader& leader) {
   REQUIRE_FALSE(refused.has_value());
   CHECK_EQ(refused.error().code, Code::kPrecondition);
   CHECK_NE(refused.error().message.find("/srv/disk"), std::string::npos);
-  CHECK_EQ(leader.state_of(NodeId(first->node())), NodeState::kSuspect);
-  blank.set_replace_lost(true);
+  CHECK_EQ(leader.state_of(first->node), NodeState::kSuspect);
+  blank.replace_lost = true;
   const auto replaced = co_await enter(blank);
   REQUIRE(replaced.has_value());
-  CHECK_EQ(leader.state_of(NodeId(first->node())), NodeState::kGone);
+  CHECK_EQ(leader.state_of(first->node), NodeState::kGone);
 
   // The other was stopped a moment ago: the name is free as soon as that is known.
-  const auto back = chunk_server(first->node(), 100, "a");
+  const auto back = chunk_server(first->node.value, 100, "a");
   const auto early = co_await enter(back);
   REQUIRE_FALSE(early.has_value());
   CHECK_EQ(early.error().code, Code::kUnavailable);
   co_await leader.env.sleep(5s);
   CHECK(co_await enter(back));
-  CHECK_EQ(leader.group->state().cluster_map().find("chunk-1")->id.value, first->node());
+  CHECK_EQ(leader.group->state().cluster_map().find("chunk-1")->id, first->node);
 }
 
 TEST_CASE("a blank server takes a known name by an operator's word, until the other is back") {
@@ -253,7 +253,7 @@ Task<> started_twice(Leader& leader) {
   };
   const auto first = co_await enter(chunk_server(0, 100, "a"));
   REQUIRE(first.has_value());
-  const NodeId node(first->node());
+  const NodeId node = first->node;
   const auto address = [&] { return leader.group->state().cluster_map().find(node)->address; };
   Result<proto::RegisterReply> second = fail(Code::kUnknown, "");
   co_await nursery(leader.env, [&](Nursery& children) -> Task<> {
@@ -624,7 +624,7 @@ Task<> held_up_recoding(Leader& leader) {
     steps.emplace_back(SetNodeState{shard.node, NodeState::kDraining, {}});
   for (const Operation& step : steps) co_await leader.must(step);
   co_await leader.env.sleep(15s);
-  CHECK(leader.group->state().tables().garbage().held_up().empty());
+  CHECK(leader.group->state().tables().local().garbage().held_up().empty());
   for (const auto& shard : block.block.shards)
     CHECK_EQ(leader.deletion->orders_for(shard.node, 1).at(0).generation, kLogGeneration);
 }

@@ -7,7 +7,7 @@
 
 #include "core/env/env.h"
 #include "core/env/nursery.h"
-#include "core/proto/metadata.pb.h"
+#include "core/proto/group_status.h"
 #include "core/rpc/telemetry_calls.h"
 #include "nodes/client/group_admin.h"
 #include "nodes/transport/metadata_calls.h"
@@ -22,7 +22,7 @@ constexpr Duration kGroupsRequestLimit = 120s;  // a split takes as long as a re
 constexpr Duration kSettleLimit = 300s;
 constexpr Duration kEvenLeadersLimit = 60s;
 constexpr Duration kAskGroupsEvery = 200ms;
-constexpr int kSettledMembersMax = 5;
+constexpr size_t kSettledMembersMax = 5;
 
 // Runs `work` while `connections` are kept.
 Task<> with_connections(Nursery& children, Task<> connections, Task<Result<void>> work,
@@ -80,15 +80,15 @@ Task<Result<void>> add_transactions(nodes::GroupAdmin& admin, std::vector<LocalN
 
 GroupSpread spread_in(const proto::ChangeGroupsReply& reply) {
   GroupSpread spread;
-  std::map<uint32_t, uint32_t> leads;
-  std::map<uint32_t, uint32_t> holds;
-  for (const proto::GroupStatus& group : reply.groups()) {
-    spread.leaders[GroupId(group.group())] = NodeId(group.leader());
-    const bool large = group.group() != 0 && group.members_size() > kSettledMembersMax;
-    if (!group.available() || group.moving() || large) spread.settled = false;
-    spread.leaders_max = std::max(spread.leaders_max, ++leads[group.leader()]);
-    for (const proto::GroupMember& member : group.members())
-      spread.replicas_max = std::max(spread.replicas_max, ++holds[member.node()]);
+  std::map<NodeId, uint32_t> leads;
+  std::map<NodeId, uint32_t> holds;
+  for (const proto::GroupStatus& group : reply.groups) {
+    spread.leaders[group.id] = group.leader;
+    const bool large = group.id != kRootGroup && group.voters.size() > kSettledMembersMax;
+    if (!group.available || group.moving || large) spread.settled = false;
+    spread.leaders_max = std::max(spread.leaders_max, ++leads[group.leader]);
+    for (const proto::GroupVoter& member : group.voters)
+      spread.replicas_max = std::max(spread.replicas_max, ++holds[member.node]);
   }
   return spread;
 }
@@ -145,14 +145,14 @@ Result<Timed> GroupedCluster::run(const Effort& effort, const Operation& operati
 Task<Result<void>> GroupedCluster::split_into(Env& env, uint32_t groups) const {
   for (;;) {
     proto::ChangeGroupsRequest plan;
-    plan.set_action(proto::ChangeGroupsRequest::SPLIT);
-    plan.set_dry_run(true);
-    plan.set_into(groups);
+    plan.action = proto::ChangeGroupsRequest::Action::kSplit;
+    plan.dry_run = true;
+    plan.into = groups;
     CO_TRY(planned, co_await change_groups(env, cluster_, plan));
-    if (planned.at() == 0) co_return Result<void>();
+    if (planned.at == 0) co_return Result<void>();
     proto::ChangeGroupsRequest split;
-    split.set_action(proto::ChangeGroupsRequest::SPLIT);
-    split.set_at(planned.at());
+    split.action = proto::ChangeGroupsRequest::Action::kSplit;
+    split.at = planned.at;
     CO_TRY_VOID(co_await change_groups(env, cluster_, split));
   }
 }

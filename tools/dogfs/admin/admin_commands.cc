@@ -141,9 +141,8 @@ Task<Result<void>> disks(Session session, AdminRequest) {
 bool groups_have_left(const nodes::GroupView& view, const nodes::GroupChange& change) {
   const NodeId leaver = change.remove.node;
   return !leaver || std::ranges::none_of(view.groups, [&](const nodes::GroupSummary& group) {
-    const bool has_it =
-        leaver != change.add.node &&
-        std::ranges::count(group.voters, leaver, &nodes::GroupSummary::Voter::node) > 0;
+    const bool has_it = leaver != change.add.node &&
+                        std::ranges::count(group.voters, leaver, &proto::GroupVoter::node) > 0;
     return group.id != kRootGroup && (has_it || group.moving);
   });
 }

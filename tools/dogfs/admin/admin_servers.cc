@@ -103,7 +103,7 @@ Task<Result<void>> drain_disk(Env& env, GroupAdmin& admin, Output& output, Drain
   const std::string& text = request.servers.front();
   const size_t colon = text.find(':');
   CO_TRY(servers, co_await admin.change_servers({text.substr(0, colon)}, Action::kTell));
-  const ServersView::Server& server = servers.servers.at(0);
+  const proto::ServerUse& server = servers.servers.at(0);
   const DiskAction action = request.cancel ? DiskAction::kServe
                             : request.plan ? DiskAction::kPlan
                                            : DiskAction::kEmpty;
@@ -153,7 +153,7 @@ Task<Result<void>> cancel_drain(GroupAdmin& admin, Output& output,
   CO_TRY(view, co_await admin.change_servers(std::move(servers), Action::kServe));
   show_servers(output, view);
   for (const auto& server : group.disks) {
-    if (std::ranges::count(view.servers, server.node, &ServersView::Server::node) == 0) continue;
+    if (std::ranges::count(view.servers, server.node, &proto::ServerUse::node) == 0) continue;
     for (const auto& disk : server.disks)
       if (disk.draining)
         output.line(printable(fmt::format(

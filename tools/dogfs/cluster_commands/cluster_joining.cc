@@ -1,5 +1,6 @@
 #include "tools/dogfs/cluster_commands/cluster_joining.h"
 
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 
 namespace dogfs::tool {

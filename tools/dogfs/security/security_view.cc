@@ -43,11 +43,10 @@ void add_tokens(const SecurityReport& report, Table& table) {
 
 void add_callers(const SecurityReport& report, Table& table) {
   for (const auto& caller : report.callers) {
-    const auto ago = static_cast<uint64_t>(caller.ago / 1s);
     table.add({"caller", fmt::format("{} sent {} {}, the last {} ago", printable(caller.host),
                                      counted(caller.requests, "request"),
                                      caller.has_key ? "with an unknown key" : "without a key",
-                                     seconds_in_words(ago))});
+                                     seconds_in_words(caller.seconds_ago))});
   }
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "core/env/nursery.h"
+#include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
@@ -54,15 +55,15 @@ Task<Result<void>> probe_metadata(rpc::Client& rpc, Address address, bool live) 
   if (live) co_return Result<void>();
   const proto::MetadataStatusReply& status = answer.message;
   const auto is_own_vote = [&](const proto::MemberStatus& member) {
-    return member.store() == status.store() && member.voter();
+    return member.store == status.store && member.voter;
   };
-  if (status.leader().leader() == 0)
+  if (!status.leader || !status.leader->node)
     co_return fail(Code::kUnavailable, "this server knows no leader");
-  if (std::ranges::none_of(status.members(), is_own_vote))
+  if (std::ranges::none_of(status.members, is_own_vote))
     co_return fail(Code::kUnavailable, "this server has no vote yet");
-  if (status.applied() + kReadyLagEntriesMax < status.commit())
-    co_return fail(Code::kUnavailable, "this server has applied {} of {} entries", status.applied(),
-                   status.commit());
+  if (status.applied.value + kReadyLagEntriesMax < status.commit.value)
+    co_return fail(Code::kUnavailable, "this server has applied {} of {} entries", status.applied,
+                   status.commit);
   co_return Result<void>();
 }
 

@@ -33,7 +33,7 @@ struct StartUpload {
   bool overwrite = true;                    // false: refuse now when the file exists
   uint64_t block_bytes = 0;                 // 0: the directory's
   uint32_t cell_bytes = 0;                  // 0: the directory's
-  std::optional<ObjectWrite> object = {};
+  std::optional<ObjectWrite> object = {};   // in place of `path`
   bool encrypted = false;  // required in an encrypted directory, or else kUnsupported
   // Instead of all the above: the upload is a payload for WriteInode, and has that file's layout.
   std::optional<InodeName> for_file = {};
@@ -173,12 +173,12 @@ struct Publish {
   std::string path;
   uint64_t length = 0;
   PublishCondition condition = PublishCondition::kOverwrite;
-  FileVersion version;               // for kIfVersion: the existing file's version
-  InodeAttributes attributes;        // of the new file; the owner defaults to the asker
-  std::optional<WallTime> modified;  // of the new file; absent: now
-  std::optional<Keep> keep = {};     // keeps the replaced file as a version
-  std::optional<ObjectWrite> object = {};
-  std::optional<KeyReference> key = {};  // present: `length` is of one encrypted segment
+  FileVersion version;                     // for kIfVersion: the existing file's version
+  InodeAttributes attributes;              // of the new file; the owner defaults to the asker
+  std::optional<WallTime> modified;        // of the new file; absent: now
+  std::optional<Keep> keep = {};           // keeps the replaced file as a version
+  std::optional<ObjectWrite> object = {};  // in place of `path`
+  std::optional<KeyReference> key = {};    // present: `length` is of one encrypted segment
   // At most one; it counts instead of path, condition and attributes. A list keeps puts small.
   std::vector<RestoreEntry> restored = {};
   void describe(auto& fields) {
@@ -241,9 +241,9 @@ struct PutInline {
   InodeAttributes attributes;
   uint64_t block_bytes = 0;  // as in StartUpload
   uint32_t cell_bytes = 0;
-  std::optional<WallTime> modified;  // as in Publish
-  std::optional<Keep> keep = {};     // keeps the replaced file as a version
-  std::optional<ObjectWrite> object = {};
+  std::optional<WallTime> modified;         // as in Publish
+  std::optional<Keep> keep = {};            // keeps the replaced file as a version
+  std::optional<ObjectWrite> object = {};   // in place of `path`
   std::optional<KeyReference> key = {};     // present: `content` is of one encrypted segment
   std::vector<RestoreEntry> restored = {};  // as in Publish
   void describe(auto& fields) {
@@ -278,11 +278,11 @@ struct PutPacked {
   PublishCondition condition = PublishCondition::kOverwrite;
   FileVersion version;  // as in Publish
   InodeAttributes attributes;
-  std::optional<WallTime> modified;  // as in Publish
-  std::optional<Keep> keep = {};     // keeps the replaced file as a version
-  std::optional<ObjectWrite> object = {};
-  std::optional<KeyReference> key = {};  // present: `length` is of one encrypted segment
-  std::string receipt{};                 // from the pack's primary; required of users
+  std::optional<WallTime> modified;        // as in Publish
+  std::optional<Keep> keep = {};           // keeps the replaced file as a version
+  std::optional<ObjectWrite> object = {};  // in place of `path`
+  std::optional<KeyReference> key = {};    // present: `length` is of one encrypted segment
+  std::string receipt{};                   // from the pack's primary; required of users
   static constexpr size_t kReceiptBytesMax = limits::kReceiptBytesMax;
   std::vector<RestoreEntry> restored = {};  // as in Publish
   void describe(auto& fields) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/mutation.h"
-#include "core/proto/metadata.pb.h"
+#include "core/proto/admin_messages.h"
 #include "core/rpc/client.h"
 #include "nodes/metadata/security/rights/roles.h"
 
@@ -24,7 +24,7 @@ bool looks_after_keys(trust::Role role) {
 
 void add_key_holder(KeyHolder holder, trust::Role caller, proto::MetadataStatusReply& reply) {
   if (!looks_after_keys(caller)) holder.trouble.clear();
-  if (holder.answers) holder.write(*reply.add_key_holders());
+  if (holder.answers) holder.write(reply.key_holders.emplace_back());
 }
 
 }  // namespace
@@ -140,8 +140,8 @@ Task<Result<rpc::Reply>> KeyWatch::answer(trust::Role caller, KeyCommand command
       co_return fail(Code::kUnavailable, "the master key's file is still being read");
   }
   proto::MetadataStatusReply reply;
-  reply.set_node(root_.host().core().self().node.value);
-  reply.set_store(root_.host().core().self().store.value);
+  reply.node = root_.host().core().self().node;
+  reply.store = root_.host().core().self().store;
   add_key_holder(census().holders.front(), caller, reply);
   co_return rpc::Reply{rpc::serialize(reply), {}};
 }

@@ -8,13 +8,10 @@
 #include <map>
 #include <optional>
 
+#include "core/proto/messages.h"
 #include "core/rpc/server.h"
 #include "core/trust/principal.h"
 #include "nodes/metadata/security/keys/held_keys.h"
-
-namespace dogfs::proto {
-class MetadataStatusReply;
-}
 
 namespace dogfs::nodes {
 

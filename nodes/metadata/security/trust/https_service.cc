@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "core/proto/admin_messages.h"
 #include "core/proto/trust.pb.h"
 #include "core/trust/https_authority.h"
 #include "nodes/metadata/raft/leader_replies.h"
@@ -36,13 +37,13 @@ Result<std::string> answer_gateway(Env& env, const trust::State& state,
   TRY_VOID(rpc::parse(call.message, request));
   proto::CertifyGatewayReply reply;
   for (const trust::Fingerprint& authority : state.fingerprints())
-    reply.mutable_issuers()->append(crypto::view(authority));
-  if (request.issuers() == reply.issuers()) return reply.SerializeAsString();
+    reply.issuers.append(crypto::view(authority));
+  if (request.issuers() == reply.issuers) return to_wire(reply);
   const std::vector<std::string> names(request.names().begin(), request.names().end());
   TRY(chain, trust::certify_gateway(issuer, request.key(), names));
   env.log().info("a gateway got a certificate for {}", fmt::join(names, ", "));
-  reply.set_chain(std::move(chain));
-  return reply.SerializeAsString();
+  reply.chain = std::move(chain);
+  return to_wire(reply);
 }
 
 Task<Result<rpc::Reply>> answer_about_https(HttpsServiceParts parts, rpc::Call call) {

@@ -4,7 +4,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/rules/cluster/trust_rows.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 #include "core/trust/changes.h"
 #include "nodes/metadata/leader/liveness.h"
 
@@ -98,15 +98,15 @@ Result<void> TrustBook::check_sender(const rpc::Peer& peer, NodeId node) const {
 
 Task<Result<void>> TrustBook::check_registration(rpc::Peer peer, proto::RegisterRequest request,
                                                  Liveness& liveness) {
-  NodeId node(request.node());
+  NodeId node = request.node;
   CO_TRY_VOID(check_said_node(peer, node));
   const trust::Principal& server = peer.principal;
   if (!is_held_to_its_key(server)) co_return Result<void>();
   CO_TRY_VOID(co_await barrier());
   // A server that died while it joined has empty directories, and is found by its store id.
   for (const auto& [id, known] : group_.state().cluster_map().nodes())
-    if (!node && known.store.value == request.store()) node = id;
-  if (!node && server.node && request.name().substr(0, trust::kPinnedNameBytesMax) != server.name)
+    if (!node && known.store == request.store) node = id;
+  if (!node && server.node && request.name.substr(0, trust::kPinnedNameBytesMax) != server.name)
     co_return fail(Code::kDenied, "the key of {} cannot join under another name; use a new token",
                    server.to_string());
   if (!node) co_return Result<void>();
@@ -125,15 +125,14 @@ Task<Result<void>> TrustBook::confirm(trust::Principal server, NodeId node) {
 }
 
 Task<Result<void>> TrustBook::renew_after_lost_disk(proto::RegisterRequest request) {
-  const NodeId node(request.node());
+  const NodeId node = request.node;
   const placement::Node* const known = group_.state().cluster_map().find(node);
   const auto is_left_out = [&](const placement::DirectoryStart& before) {
-    return std::ranges::none_of(request.starts(), [&](const auto& start) {
-      return start.directory() == before.directory.value;
-    });
+    return std::ranges::none_of(
+        request.starts, [&](const auto& start) { return start.directory == before.directory; });
   };
   // Mutant M362: the key on that disk stays valid.
-  if (!request.replace_lost() || known == nullptr || state().key_of(node) == nullptr ||
+  if (!request.replace_lost || known == nullptr || state().key_of(node) == nullptr ||
       std::ranges::none_of(known->starts, is_left_out) || MUTANT("M362"))
     co_return Result<void>();
   co_return co_await change([node](trust::State& next) {

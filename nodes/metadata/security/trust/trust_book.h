@@ -4,13 +4,10 @@
 
 #include <functional>
 
+#include "core/proto/messages.h"
 #include "core/rpc/types.h"
 #include "nodes/metadata/state/metadata_group.h"
 #include "nodes/server/server_trust.h"
-
-namespace dogfs::proto {
-class RegisterRequest;
-}
 
 namespace dogfs::nodes {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/proto/metadata.pb.h"
+#include "core/proto/group_status.h"
 #include "core/rpc/client.h"
 
 namespace dogfs::sim {
@@ -15,7 +15,7 @@ constexpr uint32_t kAutomaticGroupsMax = 3;
 
 proto::ChangeGroupsRequest groups_request(proto::ChangeGroupsRequest::Action action) {
   proto::ChangeGroupsRequest request;
-  request.set_action(action);
+  request.action = action;
   return request;
 }
 
@@ -56,45 +56,47 @@ Task<> PartitionOperator::work(const bool* done) {
 
 Task<> PartitionOperator::act() {
   if (!all_split_) co_await split_once();
-  auto shown = co_await ask_about_groups(calls_, groups_request(proto::ChangeGroupsRequest::SHOW));
+  auto shown =
+      co_await ask_about_groups(calls_, groups_request(proto::ChangeGroupsRequest::Action::kShow));
   if (!shown) co_return;
-  const auto groups = static_cast<uint32_t>(shown->groups_size());
+  const auto groups = static_cast<uint32_t>(shown->groups.size());
   const bool automatic = plan_.automatic && groups < plan_.count + kAutomaticGroupsMax;
-  if (automatic != shown->automatic()) co_await set_automatic(automatic);
+  if (automatic != shown->automatic) co_await set_automatic(automatic);
   if (plan_.moves && groups > 1) co_await move_one(*std::move(shown));
 }
 
 Task<> PartitionOperator::split_once() {
-  auto dry_run = groups_request(proto::ChangeGroupsRequest::SPLIT);
-  dry_run.set_dry_run(true);
-  dry_run.set_into(plan_.count);
+  auto dry_run = groups_request(proto::ChangeGroupsRequest::Action::kSplit);
+  dry_run.dry_run = true;
+  dry_run.into = plan_.count;
   const auto planned = co_await ask_about_groups(calls_, std::move(dry_run));
   if (!planned) {
     env_.log().debug("no split is planned: {}", planned.error());
     co_return;
   }
-  all_split_ = planned->at() == 0;
+  all_split_ = planned->at == 0;
   if (all_split_) co_return;
-  auto split = groups_request(proto::ChangeGroupsRequest::SPLIT);
-  split.set_at(planned->at());
+  auto split = groups_request(proto::ChangeGroupsRequest::Action::kSplit);
+  split.at = planned->at;
   splits_();
   const auto made = co_await ask_about_groups(calls_, std::move(split));
   splits_();
-  if (!made) env_.log().info("the split at {} failed: {}", planned->at(), made.error());
+  if (!made) env_.log().info("the split at {} failed: {}", planned->at, made.error());
 }
 
 // To any voters of the root group, which is the first row.
 Task<> PartitionOperator::move_one(proto::ChangeGroupsReply shown) {
   std::vector<uint32_t> servers;
-  for (const auto& member : shown.groups(0).members()) servers.push_back(member.node());
+  servers.reserve(shown.groups[0].voters.size());
+  for (const auto& member : shown.groups[0].voters) servers.push_back(member.node.value);
   if (servers.size() <= kVoters) co_return;
   Random& random = env_.random();
-  auto move = groups_request(proto::ChangeGroupsRequest::MOVE);
-  const uint64_t row = random.between(1, static_cast<uint64_t>(shown.groups_size()) - 1);
-  move.set_group(shown.groups(static_cast<int>(row)).group());
+  auto move = groups_request(proto::ChangeGroupsRequest::Action::kMove);
+  const uint64_t row = random.between(1, shown.groups.size() - 1);
+  move.group = shown.groups[row].id;
   for (size_t i = 0; i < kVoters; ++i) {
     std::swap(servers[i], servers[i + random.below(servers.size() - i)]);
-    move.add_servers(std::to_string(servers[i]));
+    move.servers.push_back(std::to_string(servers[i]));
   }
   const auto begun = co_await ask_about_groups(calls_, std::move(move));
   if (begun)
@@ -104,8 +106,8 @@ Task<> PartitionOperator::move_one(proto::ChangeGroupsReply shown) {
 }
 
 Task<bool> PartitionOperator::set_automatic(bool on) {
-  const auto action =
-      on ? proto::ChangeGroupsRequest::AUTO_ON : proto::ChangeGroupsRequest::AUTO_OFF;
+  const auto action = on ? proto::ChangeGroupsRequest::Action::kAutoOn
+                         : proto::ChangeGroupsRequest::Action::kAutoOff;
   const auto set = co_await ask_about_groups(calls_, groups_request(action));
   co_return set.has_value();
 }

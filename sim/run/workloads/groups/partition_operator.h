@@ -10,13 +10,9 @@
 
 #include "core/env/env.h"
 #include "core/env/task.h"
+#include "core/proto/messages.h"
 #include "nodes/transport/metadata_calls.h"
 #include "sim/run/scenario/scenario.h"
-
-namespace dogfs::proto {
-class ChangeGroupsRequest;
-class ChangeGroupsReply;
-}  // namespace dogfs::proto
 
 namespace dogfs::sim {
 

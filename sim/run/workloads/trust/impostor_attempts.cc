@@ -1,9 +1,10 @@
 // Holders of a true key who speak in another server's name, and false metadata servers.
 
 #include "core/crypto/signing.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/admin_messages.h"
+#include "core/proto/cluster_messages.h"
 #include "core/proto/metadata.pb.h"
-#include "core/proto/raft.pb.h"
+#include "core/proto/raft_codec.h"
 #include "core/rpc/server.h"
 #include "sim/run/workloads/trust/intruder.h"
 
@@ -30,15 +31,15 @@ rpc::Client& rpc_of_thief(Intruder& intruder, const SecurityOperator::Loot& loot
 
 // Raft messages have no replies, so an admin looks at the term afterwards.
 Task<Result<void>> raise_term(Intruder& intruder, rpc::Client& thief, Address server,
-                              proto::RaftMessages messages) {
+                              Buffer messages) {
   thief.send(server, rpc::Method::kRaftMessages, messages);
   co_await intruder.env().sleep(Intruder::kPause);
   CO_TRY(status, co_await intruder.group().connections().call<proto::MetadataStatusReply>(
                      server, rpc::Method::kMetadataStatus, proto::MetadataStatusRequest(),
                      Intruder::kCallLimit));
-  if (status.message.term() >= kForgedTerm) co_return Result<void>();
+  if (status.message.term.value >= kForgedTerm) co_return Result<void>();
   co_return fail(thief.peer(server) ? Code::kDenied : Code::kUnavailable, "the term is still {}",
-                 status.message.term());
+                 status.message.term);
 }
 
 Task<> forge_raft(Intruder& intruder, trust::Role role) {
@@ -49,16 +50,10 @@ Task<> forge_raft(Intruder& intruder, trust::Role role) {
       node_named(intruder, intruder.any_server(trust::Role::kMetadata).name());
   if (loot == nullptr || to == nullptr || from == nullptr) co_return;
   if (from == to || from->name == loot->server || !intruder.knows(server)) co_return;
-  proto::RaftMessages messages;
-  proto::RaftMessage& message = *messages.add_messages();
-  message.mutable_append_request()->mutable_previous();
-  proto::RaftEnvelope& envelope = *message.mutable_envelope();
-  envelope.set_group(kRootGroup.value);
-  envelope.set_term(kForgedTerm);
-  envelope.mutable_from()->set_node(from->id.value);
-  envelope.mutable_from()->set_store(from->store.value);
-  envelope.mutable_to()->set_node(to->id.value);
-  envelope.mutable_to()->set_store(to->store.value);
+  const raft::Message message{
+      {kRootGroup, {from->id, from->store}, {to->id, to->store}, Term(kForgedTerm)},
+      raft::AppendRequest()};
+  Buffer messages = proto::encode_raft_frames({&message, 1}).front();
   (void)co_await intruder.judge(
       {.kind = fmt::format("raft_of_{}", role == trust::Role::kChunk ? "chunk_server" : "peer"),
        .act = fmt::format("a Raft message of {} in the name of {}", loot->server, from->name),
@@ -75,19 +70,19 @@ Task<> raft_of_peer(Intruder& intruder) { return forge_raft(intruder, trust::Rol
 template <class Request>
 Request request_of(const placement::Node& node) {
   Request request;
-  request.set_node(node.id.value);
-  request.set_store(node.store.value);
+  request.node = node.id;
+  request.store = node.store;
   return request;
 }
 
 proto::RegisterRequest registration_of(const placement::Node& node) {
   auto request = request_of<proto::RegisterRequest>(node);
-  request.set_kind(static_cast<uint32_t>(node.kind));
-  request.set_name(node.name);
-  request.set_address(node.address);
-  request.set_zone(node.zone);
-  request.set_newest_version(node.newest_version);
-  request.add_disks()->set_capacity_bytes(node.capacity_bytes);
+  request.kind = node.kind;
+  request.name = node.name;
+  request.address = node.address;
+  request.zone = node.zone;
+  request.newest_version = node.newest_version;
+  request.disks.push_back({.capacity_bytes = node.capacity_bytes});
   return request;
 }
 

@@ -5,7 +5,7 @@
 
 #include "core/crypto/signing.h"
 #include "core/namespace/api/cluster_version.h"
-#include "core/proto/cluster.pb.h"
+#include "core/proto/cluster_messages.h"
 #include "core/proto/trust.pb.h"
 #include "sim/run/workloads/trust/intruder.h"
 
@@ -127,15 +127,12 @@ Task<bool> revoke_decoy(Intruder& intruder, Decoy decoy) {
 
 // Whether it registered for sure. It sends no heartbeat, so it can be removed some seconds later.
 Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, Decoy decoy) {
-  proto::RegisterRequest request;
-  request.set_kind(static_cast<uint32_t>(placement::NodeKind::kChunk));
-  request.set_name(decoy.name);
-  request.set_store(decoy.store.value);
-  request.set_address(decoy.name + ":7002");
-  request.set_newest_version(metadata::newest_cluster_version());
-  proto::DiskStatus& full = *request.add_disks();
-  full.set_capacity_bytes(1);
-  full.set_used_bytes(1);
+  const proto::RegisterRequest request{.kind = placement::NodeKind::kChunk,
+                                       .name = decoy.name,
+                                       .store = decoy.store,
+                                       .address = decoy.name + ":7002",
+                                       .disks = {{.capacity_bytes = 1, .used_bytes = 1}},
+                                       .newest_version = metadata::newest_cluster_version()};
   bool joined = false;
   for (;; co_await intruder.env().sleep(Intruder::kPause)) {
     const auto registered = co_await intruder.judge(

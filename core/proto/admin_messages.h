@@ -1,0 +1,294 @@
+#pragma once
+// The servers' answers to operators and health checks: the status of a metadata server, the effect
+// of stopping chunk servers or draining a disk, and the state of security. Plain values.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/time.h"
+#include "core/placement/cluster_map.h"
+#include "core/proto/group_status.h"
+#include "core/proto/messages.h"
+#include "core/proto/reports.h"
+
+namespace dogfs::trust {
+enum class Mode : uint8_t;
+enum class Role : uint8_t;
+}  // namespace dogfs::trust
+
+namespace dogfs::proto {
+
+// The master keys of one metadata server, as fingerprints.
+struct MasterKeyHolder {
+  NodeId node;
+  std::vector<uint64_t> stored;  // in its file, or printed by its command, in that order
+  std::vector<uint64_t> held;    // in its memory
+  std::string trouble;           // why its file or command could not be read
+  uint64_t needed = 0;           // by its copy of the key ring; 0: the ring is empty
+  bool current = false;          // that copy has all changes that earlier leaders acknowledged
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields.fixed(2, "stored", stored, kAnyCount);
+    fields.fixed(3, "held", held, kAnyCount);
+    fields(4, "trouble", trouble);
+    fields.fixed(5, "needed", needed);
+    fields(6, "current", current);
+  }
+};
+
+// A member of the root group. Only the leader knows the fields from `progress` to `overloaded`.
+struct MemberStatus {
+  NodeId node;
+  StoreId store;
+  std::string name;
+  std::string address;
+  std::string part;      // "voter", "learner", "joining", "leaving"
+  std::string progress;  // "probe", "replicate", "snapshot"; empty for the leader itself
+  LogIndex match;        // the member holds the log durably up to here
+  bool heard = false;    // within an election timeout
+  uint64_t snapshot_sent = 0;
+  uint64_t snapshot_bytes = 0;  // 0: no snapshot is being sent to the member
+  bool short_of_space = false;  // the member's disk is full
+  uint64_t memory_bytes = 0;
+  uint64_t memory_limit_bytes = 0;   // 0: the member does not report its memory
+  uint64_t memory_needed_bytes = 0;  // counted against the limit; 0: not reported
+  bool overloaded = false;           // the member has refused requests in the last seconds
+  bool voter = false;
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields(2, "store", store);
+    fields(3, "voter", voter);
+    fields(4, "match", match);
+    fields(5, "name", name);
+    fields(6, "address", address);
+    fields.utf8(7, "part", part);
+    fields.utf8(8, "progress", progress);
+    fields(9, "heard", heard);
+    fields(10, "snapshot_sent", snapshot_sent);
+    fields(11, "snapshot_bytes", snapshot_bytes);
+    fields(12, "short_of_space", short_of_space);
+    fields(13, "memory_bytes", memory_bytes);
+    fields(14, "memory_limit_bytes", memory_limit_bytes);
+    fields(225, "overloaded", overloaded);
+    fields(330, "memory_needed_bytes", memory_needed_bytes);
+  }
+};
+
+// The leader, as far as a server knows it.
+struct KnownLeader {
+  NodeId node;  // 0: not known at the moment
+  std::string address;
+  void describe(auto& fields) {
+    fields(1, "leader", node);
+    fields.utf8(2, "address", address);
+  }
+};
+
+// One server's view of itself and its group. Any member answers at once, so the view may be stale.
+struct MetadataStatusReply {
+  NodeId node;
+  std::string role;  // "leader", "follower", "candidate", "pre_candidate"
+  Term term;
+  std::optional<KnownLeader> leader;
+  LogIndex commit;
+  LogIndex applied;
+  LogIndex last;
+  LogIndex snapshot;
+  ClusterId cluster;
+  std::vector<MemberStatus> members;
+  StoreId store;
+  std::string name;  // as the cluster map has it; empty when not known here
+  std::string address;
+  bool joint = false;                  // between two configurations
+  std::vector<DiskReports> disks;      // of the chunk servers; only from the leader
+  std::optional<RepairReport> repair;  // only from the leader
+  trust::Mode security = {};
+  uint64_t memory_bytes = 0;                  // resident; 0: not known
+  uint64_t memory_limit_bytes = 0;            // 0: not known
+  uint64_t memory_needed_bytes = 0;           // counted against that limit; 0: not known
+  bool overloaded = false;                    // the server has refused requests in the last seconds
+  std::vector<GroupStatus> groups;            // from the leader of a partitioned cluster
+  std::vector<MasterKeyHolder> key_holders;   // this server first; none from earlier releases
+  std::vector<std::string> cut_off_gateways;  // that reach no chunk server, as "host:port"
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields.utf8(2, "role", role);
+    fields(3, "term", term);
+    fields(4, "leader", leader);
+    fields(5, "commit", commit);
+    fields(6, "applied", applied);
+    fields(7, "last", last);
+    fields(8, "snapshot", snapshot);
+    fields(9, "cluster", cluster);
+    fields(10, "members", members, kAnyCount);
+    fields(11, "store", store);
+    fields(12, "name", name);
+    fields(13, "address", address);
+    fields(14, "joint", joint);
+    fields(15, "disks", disks, kAnyCount);
+    fields(16, "repair", repair);
+    fields.any_value(17, "security", security);
+    fields(18, "memory_bytes", memory_bytes);
+    fields(19, "memory_limit_bytes", memory_limit_bytes);
+    fields(20, "groups", groups, kAnyCount);
+    fields(30, "key_holders", key_holders, kAnyCount);
+    fields(225, "overloaded", overloaded);
+    fields(330, "memory_needed_bytes", memory_needed_bytes);
+    fields(660, "cut_off_gateways", cut_off_gateways, kAnyCount);
+  }
+};
+
+// A chunk server that an operator asked about.
+struct ServerUse {
+  NodeId node;
+  std::string name;
+  placement::NodeState state = placement::NodeState::kLive;
+  uint64_t shards = 0;
+  uint64_t bytes = 0;
+  uint64_t reports = 0;  // whole shard reports that this leader has received
+  uint64_t missing = 0;  // shards that the rows name and the last report lacked
+  uint64_t unknown = 0;  // shards of the last report that no row names
+  std::string address;
+  bool silent = false;
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields(2, "name", name);
+    fields.any_value(3, "state", state);
+    fields(4, "shards", shards);
+    fields(5, "bytes", bytes);
+    fields(6, "reports", reports);
+    fields(7, "missing", missing);
+    fields(8, "unknown", unknown);
+    fields(9, "address", address);
+    fields(10, "silent", silent);
+  }
+};
+
+// The consequences of stopping all of `servers` now, or of draining them.
+struct ChangeServersReply {
+  std::vector<ServerUse> servers;
+  uint64_t unreadable = 0;           // blocks that could not be read
+  uint64_t at_risk = 0;              // blocks that the next loss would make unreadable
+  uint64_t without_place = 0;        // blocks that need more servers than would be left
+  bool writable = false;             // files could still be stored
+  std::vector<std::string> targets;  // servers that would take the shards of a drain
+  uint64_t bytes_per_second = 0;     // the sum of the targets' limits
+  std::string obstacle;              // why a drain would be refused
+  // Blocks that, after a drain, would not survive the loss of a zone or machine.
+  uint64_t exposed = 0;
+  uint64_t lost = 0;  // blocks that would be lost if the servers never came back
+  // Other servers whose shards are being checked: the counts may be too low.
+  std::vector<std::string> unchecked;
+
+  uint64_t shards() const {
+    uint64_t sum = 0;
+    for (const ServerUse& server : servers) sum += server.shards;
+    return sum;
+  }
+  bool may_stop() const { return unreadable == 0 && writable && unchecked.empty(); }
+  void describe(auto& fields) {
+    fields(1, "servers", servers, kAnyCount);
+    fields(2, "unreadable", unreadable);
+    fields(3, "at_risk", at_risk);
+    fields(4, "without_place", without_place);
+    fields(5, "writable", writable);
+    fields(6, "targets", targets, kAnyCount);
+    fields(7, "bytes_per_second", bytes_per_second);
+    fields(8, "obstacle", obstacle);
+    fields(9, "exposed", exposed);
+    fields(10, "lost", lost);
+    fields(11, "unchecked", unchecked, kAnyCount);
+  }
+};
+
+// One data directory of a chunk server. The last three members are set only for a plan, and when a
+// drain begins.
+struct DrainDiskReply {
+  std::string directory;
+  bool draining = false;
+  uint64_t shards = 0;  // those being written included
+  uint64_t logs = 0;
+  std::string trouble;  // why the last move failed
+  uint64_t bytes = 0;
+  std::vector<std::string> targets;
+  uint64_t bytes_per_second = 0;  // at most
+  void describe(auto& fields) {
+    fields(1, "directory", directory);
+    fields(2, "draining", draining);
+    fields(3, "shards", shards);
+    fields(4, "logs", logs);
+    fields(5, "bytes", bytes);
+    fields(6, "targets", targets, kAnyCount);
+    fields(7, "bytes_per_second", bytes_per_second);
+    fields(8, "trouble", trouble);
+  }
+};
+
+// The state of a server's certificate.
+struct TrustedServer {
+  NodeId node;
+  std::string name;
+  trust::Role role = {};
+  bool certified = false;  // the server has confirmed a key
+  bool renewing = false;   // the server must make a new key, or its authority is not the newest
+  bool current = false;    // the server has confirmed that it holds the present trust::State
+  std::string address;
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields(2, "name", name);
+    fields.any_value(3, "role", role);
+    fields(4, "certified", certified);
+    fields(5, "renewing", renewing);
+    fields(6, "current", current);
+    fields(7, "address", address);
+  }
+};
+
+// A host that called the leader without valid credentials in the last minutes.
+struct UnprovenCaller {
+  std::string host;
+  bool has_key = false;  // the host showed a key that the cluster does not know
+  uint64_t requests = 0;
+  uint64_t seconds_ago = 0;
+  void describe(auto& fields) {
+    fields(1, "host", host);
+    fields(2, "has_key", has_key);
+    fields(3, "requests", requests);
+    fields(4, "seconds_ago", seconds_ago);
+  }
+};
+
+// Answers ChangeTrustRequest of trust.proto.
+struct ChangeTrustReply {
+  std::vector<std::string> lines;       // the plan, for a person
+  std::vector<std::string> locked_out;  // a line for each caller that the change would lock out
+  std::string foundation;               // an encoded trust::Foundation
+  std::string state;                    // an encoded trust::State
+  std::vector<TrustedServer> servers;
+  std::vector<UnprovenCaller> callers;
+  WallTime now;  // the leader's clock, by which tokens expire
+  void describe(auto& fields) {
+    fields(1, "plan", lines, kAnyCount);
+    fields(2, "locked_out", locked_out, kAnyCount);
+    fields(3, "foundation", foundation);
+    fields(4, "state", state);
+    fields(5, "servers", servers, kAnyCount);
+    fields(6, "callers", callers, kAnyCount);
+    fields(7, "now", now);
+  }
+};
+
+// A gateway's certificate for HTTPS.
+struct CertifyGatewayReply {
+  std::string chain;    // in PEM; empty: the issuers are still the same
+  std::string issuers;  // the fingerprints of the valid authorities
+  void describe(auto& fields) {
+    fields(1, "chain", chain);
+    fields(2, "issuers", issuers);
+  }
+};
+
+}  // namespace dogfs::proto

@@ -1,0 +1,183 @@
+#pragma once
+// Reports on disks, garbage and repair. They travel inside heartbeats and status replies, and the
+// health checks read them. Plain values.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/proto/messages.h"
+
+namespace dogfs::proto {
+
+inline constexpr size_t kDiskTextBytesMax = 512;
+
+// One disk of a chunk server, as the server reports it.
+struct DiskReport {
+  std::string name = {};     // the data directory
+  std::string failure = {};  // why the disk failed; empty: it works
+  uint64_t capacity_bytes = 0;
+  uint64_t used_bytes = 0;
+  uint64_t shards = 0;
+  uint64_t scrub_passes = 0;   // since the server started
+  uint64_t scrubbed = 0;       // shards checked in the current pass
+  uint64_t doubted = 0;        // shards and logs that the scrub found suspect, since the start
+  uint64_t logs_scrubbed = 0;  // checks of append logs, since the start
+  uint64_t foreign_files = 0;  // files among the shards that are no shards
+  bool unmounted = false;      // the disk failed because it is empty, or was not given
+  bool draining = false;
+  // Why a disk with free bytes takes no shards; all its bytes then count as used.
+  std::string no_room = {};
+  uint32_t latency_us = 0;  // of a small durable write; 0: not measured lately
+  bool rotational = false;
+  bool slow = false;              // a leader has marked the disk as slow
+  uint32_t usual_latency_us = 0;  // of comparable disks; only in the leader's status
+  void describe(auto& fields) {
+    fields(1, "capacity_bytes", capacity_bytes);
+    fields(2, "used_bytes", used_bytes);
+    bool failed = !failure.empty();
+    fields(3, "failed", failed);
+    fields.clipped(4, "name", name, kDiskTextBytesMax);
+    fields.clipped(5, "failure", failure, kDiskTextBytesMax);
+    fields(6, "shards", shards);
+    fields(7, "scrub_passes", scrub_passes);
+    fields(8, "scrubbed", scrubbed);
+    fields(9, "doubted", doubted);
+    fields(10, "logs_scrubbed", logs_scrubbed);
+    fields(11, "foreign_files", foreign_files);
+    fields(12, "unmounted", unmounted);
+    fields(13, "draining", draining);
+    fields.clipped(14, "no_room", no_room, kDiskTextBytesMax);
+    fields(215, "latency_us", latency_us);
+    fields(216, "rotational", rotational);
+    fields(217, "slow", slow);
+    fields(218, "usual_latency_us", usual_latency_us);
+    if (failed && failure.empty()) failure = "it failed";
+  }
+  bool operator==(const DiskReport&) const = default;
+};
+
+// The data that a chunk server has moved out of sparse blocks since it started.
+struct CompactionReport {
+  uint64_t blocks = 0;  // that were emptied
+  uint64_t bytes = 0;   // that were stored elsewhere
+  void describe(auto& fields) {
+    fields(1, "blocks", blocks);
+    fields(2, "bytes", bytes);
+  }
+  bool operator==(const CompactionReport&) const = default;
+};
+
+// The garbage on a chunk server's disks, and when it will be deleted.
+struct FreeingReport {
+  uint64_t waiting_bytes = 0;  // garbage in its grace period
+  uint64_t ordered_bytes = 0;  // the server is told to delete it, and has not confirmed
+  uint64_t next_seconds = 0;   // until the first grace period ends
+  uint64_t last_seconds = 0;   // until the last grace period ends
+  // Adds garbage whose grace period ends in `seconds`.
+  void add_waiting(uint64_t bytes, uint64_t seconds);
+  void add(const FreeingReport& other);
+  void describe(auto& fields) {
+    fields(1, "waiting_bytes", waiting_bytes);
+    fields(2, "ordered_bytes", ordered_bytes);
+    fields(3, "next_seconds", next_seconds);
+    fields(4, "last_seconds", last_seconds);
+  }
+  bool operator==(const FreeingReport&) const = default;
+};
+
+// A chunk server that sends the leader no heartbeats.
+struct AbsenceReport {
+  NodeId node;
+  uint32_t since_wall_seconds = 0;  // since 1970, modulo 2^32
+  uint64_t rebuild_in_seconds = 0;  // 0: repair no longer waits for the server
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields(2, "since_wall_seconds", since_wall_seconds);
+    fields(3, "rebuild_in_seconds", rebuild_in_seconds);
+  }
+  bool operator==(const AbsenceReport&) const = default;
+};
+
+// Counts of degraded blocks, from the leader's last scan of all blocks.
+struct RepairReport {
+  bool surveyed = false;       // this leader has finished a scan; otherwise the counts are unknown
+  uint64_t blocks = 0;         // that lack shards, or have shards on unresponsive servers
+  uint64_t at_risk = 0;        // readable, but perhaps not after the next loss
+  uint64_t unreadable = 0;     // until servers are back
+  uint64_t lost = 0;           // for good, as far as is known
+  uint64_t under_way = 0;      // handed to chunk servers
+  uint64_t without_place = 0;  // no server can take the missing shards
+  uint64_t repaired = 0;       // since this leader was elected
+  uint64_t moving = 0;         // intact blocks that must leave draining servers
+  uint64_t balancing = 0;      // intact blocks that move to another zone or an emptier server
+  std::vector<std::string> unreadable_files = {};  // a sample of paths
+  uint64_t without_room = 0;    // the part of `without_place` whose possible servers are full
+  uint64_t damaged = 0;         // too many shards are damaged, perhaps at different offsets
+  uint64_t failing = 0;         // whose repair or move has failed several times
+  std::string trouble = {};     // the last failure that a worker reported
+  uint64_t exposed = 0;         // the loss of one zone or machine would make them unreadable
+  std::string exposed_to = {};  // one such zone or machine
+  uint32_t margin = 0;          // further losses that the weakest readable degraded block survives
+  std::vector<AbsenceReport> absences = {};
+  std::string rollback = {};  // the evidence that the metadata went back in time; empty: none
+  void describe(auto& fields) {
+    fields(1, "surveyed", surveyed);
+    fields(2, "blocks", blocks);
+    fields(3, "at_risk", at_risk);
+    fields(4, "unreadable", unreadable);
+    fields(5, "lost", lost);
+    fields(6, "under_way", under_way);
+    fields(7, "without_place", without_place);
+    fields(8, "repaired", repaired);
+    fields(9, "moving", moving);
+    fields(10, "balancing", balancing);
+    fields(11, "unreadable_files", unreadable_files, kAnyCount);
+    fields(12, "without_room", without_room);
+    fields(13, "damaged", damaged);
+    fields(14, "failing", failing);
+    fields(15, "trouble", trouble);
+    fields(16, "exposed", exposed);
+    fields(17, "exposed_to", exposed_to);
+    fields(18, "margin", margin);
+    fields(19, "absences", absences, kAnyCount);
+    fields(20, "rollback", rollback);
+  }
+  bool operator==(const RepairReport&) const = default;
+};
+
+// The leader's view of one chunk server and its disks.
+struct DiskReports {
+  NodeId node;
+  std::string name = {};
+  std::vector<DiskReport> disks = {};
+  CompactionReport compacted = {};
+  FreeingReport freeing = {};
+  int64_t clock_ahead_seconds = 0;   // of the leader's wall clock
+  bool dead = false;                 // unresponsive for long, whatever its state in the cluster map
+  bool unchecked = false;            // the server may have losses that the leader has not recorded
+  bool overloaded = false;           // the server has refused requests in the last seconds
+  uint32_t round_trip_us = 0;        // on the server's quickest path; 0: not known
+  uint32_t usual_round_trip_us = 0;  // of the other servers
+  uint32_t transfer_us = 0;          // of a test transfer, if that is why the server counts as slow
+  uint32_t usual_transfer_us = 0;
+  void describe(auto& fields) {
+    fields(1, "node", node);
+    fields(2, "name", name);
+    fields(3, "disks", disks, kAnyCount);
+    fields(4, "compacted", compacted);
+    fields(5, "freeing", freeing);
+    fields(6, "clock_ahead_seconds", clock_ahead_seconds);
+    fields(7, "dead", dead);
+    fields(8, "unchecked", unchecked);
+    fields(215, "round_trip_us", round_trip_us);
+    fields(216, "usual_round_trip_us", usual_round_trip_us);
+    fields(225, "overloaded", overloaded);
+    fields(240, "transfer_us", transfer_us);
+    fields(241, "usual_transfer_us", usual_transfer_us);
+  }
+  bool operator==(const DiskReports&) const = default;
+};
+
+}  // namespace dogfs::proto
