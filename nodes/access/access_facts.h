@@ -19,8 +19,8 @@ class AccessFacts {
   // The keys that every request has: aws:SourceIp and aws:SecureTransport.
   AccessFacts(std::string_view host, bool secure);
 
-  // Adds a value of a key ("s3:prefix"). The case of keys does not count, but that of the tag
-  // names in them does.
+  // Adds a value of a condition key ("s3:prefix"). Keys are case-insensitive, except for the tag
+  // names in them.
   AccessFacts& add(std::string_view key, std::string value);
   // The keys that the labels of a new object, or new tags, or a new lock supply:
   // s3:RequestObjectTag/*, s3:RequestObjectTagKeys and s3:object-lock-*. `now` is in seconds.
@@ -31,7 +31,7 @@ class AccessFacts {
   std::vector<std::string> find(std::string_view key) const;
 
  private:
-  // These two lie outside the map, so that the facts of most native requests allocate nothing.
+  // These two condition keys are outside the map, so that most native requests allocate nothing.
   std::optional<std::string> source_ip_;
   bool secure_ = false;
   std::map<std::string, std::vector<std::string>, std::less<>> values_;

@@ -26,7 +26,7 @@ struct Bucket {
   s3::Acl acl;
   std::optional<s3::Policy> policy;
   s3::PublicAccessBlock block;
-  std::string ownership;  // as of s3::is_ownership(), or empty
+  std::string ownership;  // a value that s3::is_ownership() accepts, or empty
   metadata::Versioning versioning = metadata::Versioning::kNever;
   std::optional<s3::Lifecycle> lifecycle;
   // Names the key that is in force, which a native command may have changed since the S3 document
@@ -37,10 +37,10 @@ struct Bucket {
   uint64_t snapshot = 0;
   bool is_removed = false;
 
-  // An extended attribute, such as a document of S3; empty: there is none.
+  // Returns an extended attribute, such as an S3 configuration document; empty if it is not set.
   std::string label(std::string_view label_name) const;
   bool has_lock() const { return has_label(info.labels, metadata::kLockConfigurationLabel); }
-  // The ACL that counts for an object, or an upload, with these labels.
+  // The effective ACL of an object, or an upload, with these labels.
   s3::Acl acl_of(const metadata::Labels& object) const;
 };
 using BucketPointer = std::shared_ptr<const Bucket>;

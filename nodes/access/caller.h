@@ -17,7 +17,7 @@ struct Caller {
   std::string id;  // as in owners and grants; empty: anonymous
   std::string name;
   bool root = false;
-  std::vector<s3::Policy> policies;  // of the user and its groups
+  std::vector<s3::Policy> policies;  // the policies of the user and of its groups
   // Set only for temporary credentials: their expiry in seconds since 1970, and a session policy
   // that must also allow each request.
   std::optional<int64_t> ends = {};

@@ -141,7 +141,7 @@ bool grants(const AccessQuestion& question, const s3::Acl& acl,
          acl.allows(question.caller.id, *permission, !bucket.block.ignore_acls);
 }
 
-// The request's ACL gives nothing to anybody but the writer and the bucket's owner.
+// Whether the request's ACL gives nothing to anybody but the writer and the bucket's owner.
 bool asks_for_owners_only(const AccessQuestion& question) {
   bool asks = false;
   for (const std::string& canned : fact_of(question, "s3:x-amz-acl")) {

@@ -28,7 +28,7 @@ namespace dogfs::nodes {
 // A fact that no policy can name: the id of the user who began the request's multipart upload. That
 // user may list its parts and abort it, unless the bucket has ACLs disabled.
 inline constexpr std::string_view kInitiatorFact = "dogfs:initiator";
-// Likewise: the ACL label of the object.
+// Another fact that no policy can name: the ACL label of the object.
 inline constexpr std::string_view kObjectAclFact = "dogfs:acl";
 
 // The parts of a question's key, time, facts and labels that a decision has read.
@@ -37,32 +37,32 @@ struct AccessBasis {
     std::string key;
     std::vector<std::string> values;
   };
-  size_t key_bytes = 0;  // the first bytes; not less than the key's size if its end mattered
+  size_t key_bytes = 0;  // length of the key prefix read; the whole key or more if its end mattered
   std::vector<Fact> facts;
 };
 
-// A view: everything that it refers to outlives it.
+// The input of an access decision. Everything that it refers to must outlive it.
 struct AccessQuestion {
   enum class Object : uint8_t {
     kNotLookedUp,
     kFound,
-    kMissing,  // or a delete marker
-    kNew,      // the request is about to make it
+    kMissing,  // the object is absent, or is a delete marker
+    kNew,      // the request is about to create the object
   };
 
   const Caller& caller;
   const AccessFacts& facts;
   std::string_view action;  // "s3:GetObject", also for a version
   std::string_view bucket_name = {};
-  const Bucket* bucket = nullptr;  // null: no bucket has a say
+  const Bucket* bucket = nullptr;  // null: no bucket's policy or ACL applies
   std::string_view key = {};
   std::string_view version = {};  // empty: the current version
   Object object = Object::kNotLookedUp;
-  const metadata::Labels* labels = nullptr;  // of an object that was found
+  const metadata::Labels* labels = nullptr;  // the object's labels, if it was found
   int64_t now = 0;                           // seconds since 1970
   // With kNotLookedUp: the verdict is to hold only if the object exists.
   bool assumes_object = false;
-  AccessBasis* basis = nullptr;  // if set, the decision fills it
+  AccessBasis* basis = nullptr;  // if set, records which inputs the decision read
 
   // Sets `object` and `labels` from a lookup.
   void set_object(const std::optional<metadata::ObjectVersion>& found);
@@ -85,13 +85,13 @@ struct AccessVerdict {
     kBucketAcl,
     kObjectAcl,
     kOwnBuckets,     // everybody may ask for the list of its own buckets
-    kMissingObject,  // only a caller who may list the bucket learns that
+    kMissingObject,  // only callers who may list the bucket learn that the object is absent
   };
 
   Outcome outcome = Outcome::kDenied;
   Ground ground = Ground::kNothingAllows;
   std::string policy = {};  // the name of the deciding policy, or of its bucket
-  s3::Ruling ruling = {};   // of that policy
+  s3::Ruling ruling = {};   // the result of the deciding policy
 
   bool allowed() const { return outcome == Outcome::kAllowed; }
 };
@@ -100,7 +100,7 @@ AccessVerdict decide_access(const AccessQuestion& question);
 // The values of a condition key, which are noted in the question's basis. The decision reads the
 // time, the facts and the labels in no other way. `key`: as of s3::policy_key().
 std::vector<std::string> fact_of(const AccessQuestion& question, std::string_view key);
-// The action that counts: the action for versions if the question names a version.
+// The action to authorise: its per-version variant if the question names an object version.
 std::string_view effective_action(const AccessQuestion& question);
 // The decision takes this condition key from the question, and ignores its value in the facts.
 // `key`: as of s3::policy_key().

@@ -42,8 +42,8 @@ struct UserGroup {
 
 struct StoredKey {
   std::string user_id;
-  std::string wrapped_secret;                    // with one root key; may be empty
-  std::vector<std::string> sealed_secrets = {};  // for each other root key
+  std::string wrapped_secret;  // the secret, wrapped with one root key; may be empty
+  std::vector<std::string> sealed_secrets = {};  // the secret, sealed for each other root key
   // For native clients (core/trust/client_key.h), in hexadecimal. Empty: the key serves S3 only.
   std::string public_key = {};
   std::string endorsement = {};
@@ -64,7 +64,7 @@ std::string text_of_user(const User& user);
 std::string text_of_group(const UserGroup& group);
 std::string text_of_key(const StoredKey& key);
 
-// The text of that list is a row of such entries. `kind`: kUserKind with User::id, or kKeyKind.
+// Formats one entry of the disabled list. `kind`: kUserKind with User::id, or kKeyKind.
 std::string disabled_entry(std::string_view kind, std::string_view id);
 bool lists_as_disabled(std::string_view list, std::string_view kind, std::string_view id);
 std::vector<std::string> listed_as_disabled(std::string_view list, std::string_view kind);

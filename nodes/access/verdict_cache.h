@@ -1,6 +1,6 @@
 #pragma once
 // VerdictCache: the outcomes of the access decision for one Caller, whose value never changes. The
-// cache lies beside that value and ends with it. One thread.
+// cache has the same lifetime as that Caller. One thread.
 //
 // Nobody invalidates an entry. The decision is pure and reports the inputs that it has read, and an
 // entry serves only a question with the same inputs: the same Bucket value, the same beginning of
@@ -19,9 +19,9 @@ namespace dogfs::nodes {
 
 class VerdictCache {
  public:
-  static constexpr size_t kEntriesMax = 64;       // the least recently used entry goes
-  static constexpr size_t kEntryBytesMax = 1024;  // of the key and the facts of an entry
-  // Of the entries that differ only in their facts. They bound the work of a miss.
+  static constexpr size_t kEntriesMax = 64;       // beyond this, the least recently used is evicted
+  static constexpr size_t kEntryBytesMax = 1024;  // limit on an entry's key and facts
+  // The most entries that may differ only in their facts. This bounds the work of a cache miss.
   static constexpr size_t kVariantsMax = 4;
 
   // `bucket` is the question's bucket, and is not null.
@@ -30,7 +30,7 @@ class VerdictCache {
 
  private:
   struct Entry {
-    std::weak_ptr<const Bucket> bucket;  // no other bucket gets this identity meanwhile
+    std::weak_ptr<const Bucket> bucket;  // weak, so that no other bucket reuses its identity
     std::string action;
     AccessQuestion::Object object;
     bool assumes_object;
