@@ -20,11 +20,11 @@ namespace dogfs::capability {
 
 // Why the client has access to the shard. The numbers are part of the wire format.
 enum class Kind : uint8_t {
-  kBlock = 1,   // its file has the whole block
-  kPart = 2,    // its file has a part of the block
-  kTail = 3,    // the block is the open end of its file
-  kUpload = 4,  // the block was allocated for its upload
-  kAppend = 5,  // it opened the block for appends
+  kBlock = 1,   // the client's file contains the whole block
+  kPart = 2,    // the client's file contains a part of the block
+  kTail = 3,    // the block is the open end of the client's file
+  kUpload = 4,  // the block was allocated for the client's upload
+  kAppend = 5,  // the client opened the block for appends
   kTicket = 6,  // signed under the metadata servers' key; the leader exchanges it for a kUpload
 };
 
@@ -35,13 +35,13 @@ bool allows(Kind kind, Operation operation);
 struct Capability {
   Kind kind = Kind::kBlock;
   chunk::ShardName shard;
-  ec::ByteRange range;  // of the shard: may be read, or written
+  ec::ByteRange range;  // the bytes of the shard that may be read or written
   uint64_t epoch = 0;
   std::string terms;  // further conditions on a request; made by one of the functions below
   bool operator==(const Capability&) const = default;
 };
 
-// The terms of kUpload and kTicket, of kTail and kAppend, and of a kPart that may be rebuilt.
+// These build Capability::terms: for kUpload and kTicket, kTail and kAppend, a rebuildable kPart.
 std::string upload_terms(const ec::StripeShape& shape, const chunk::ShardOrigin& origin);
 std::string log_terms(metadata::FileHandle file, Epoch epoch);
 std::string part_terms(ec::ByteRange of_block, std::string_view places);

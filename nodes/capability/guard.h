@@ -14,11 +14,11 @@ class Trust;
 
 namespace dogfs::capability {
 
-// What a request does.
+// The access that a request makes, which its capability must allow.
 struct Use {
   Operation operation = Operation::kRead;
   chunk::ShardName shard;
-  ec::ByteRange range{};  // of the shard; for kRebuild, of the block
+  ec::ByteRange range{};  // a range of the shard; for kRebuild, of the block
   // Must match the capability's terms; for kRebuild, the places. Ignored for kRead and kStat.
   std::string_view terms{};
 };
@@ -33,7 +33,7 @@ class Guard {
   // part of the proof is wrong.
   Result<std::optional<Capability>> check(std::string_view capability, const Use& use) const;
 
-  // The caller needs capabilities here.
+  // Whether the caller must present capabilities to this server.
   bool checks() const { return checks_; }
   // The result of holder_of(). It is set even while the cluster does not require capabilities yet.
   const std::optional<crypto::Key>& client() const { return client_; }

@@ -12,7 +12,7 @@ namespace dogfs::capability {
 
 // For a sealed block in shard files. Omits the capabilities and the block's place in a file.
 std::string encode_places(const metadata::LocatedBlock& block);
-// kInvalid.
+// Returns kInvalid if the bytes are malformed.
 Result<metadata::LocatedBlock> decode_places(std::string_view bytes);
 
 }  // namespace dogfs::capability

@@ -21,7 +21,7 @@ struct Receipt {
 
 // Signs under each key of the primary, because during a renewal the leader may know either key.
 std::string sign(const Receipt& receipt, NodeId primary, std::span<const crypto::Mac> keys);
-// The server that the bytes name; nothing if they are no receipt.
+// Returns the server that claims to have signed the receipt; nothing if the bytes are malformed.
 std::optional<NodeId> signer_of(std::string_view bytes);
 // Whether the bytes are this receipt, signed under that server's key.
 bool proves(std::string_view bytes, const Receipt& receipt, const crypto::Mac& key);
