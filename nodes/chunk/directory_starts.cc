@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kDiskStartsFile = "starts";
 constexpr std::string_view kJoiningFile = "joining";
-constexpr std::string_view kAppendsDirectory = "appends";  // of core/chunk/append_logs.h
+constexpr std::string_view kAppendsDirectory = "appends";  // as in core/chunk/append_logs.h
 constexpr std::string_view kMagic = "DOGSTART";
 constexpr uint32_t kFormat = 1;
 constexpr size_t kNumberBytes = 24;

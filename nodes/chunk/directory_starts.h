@@ -6,8 +6,8 @@
 // running server raises the count now and then, so that a copy made during the run is detected,
 // too. Owned by the chunk node; one thread.
 //
-// A directory that is being created holds the store id that its server drew (file `joining`), so
-// that after a crash it joins as the same server.
+// A directory that is being created holds the store id that its server generated (file `joining`),
+// so that after a crash it joins as the same server.
 
 #include <map>
 #include <set>
@@ -37,10 +37,10 @@ class DirectoryStarts {
   // Raises the count durably in each directory, and returns the new counts. A directory where that
   // fails is left out.
   Task<std::vector<placement::DirectoryStart>> count();
-  // The same for one disk that was reopened after a failure. It gets a life (a random id) of its
-  // own, because the cluster takes a known count with the same life for a repeated request.
+  // Like count(), for one disk that was reopened after a failure. It gets a life (a random id) of
+  // its own, because the cluster takes a known count with the same life for a repeated request.
   Task<Result<placement::DirectoryStart>> count_return(size_t disk);
-  // Whether this process counted that start.
+  // Whether this process recorded `start`.
   bool is_own(const placement::DirectoryStart& start) const;
   // Sets aside the append logs of directories that the cluster found to be restored copies. Durable
   // when it returns. The next count() exceeds the cluster's counts.
@@ -57,7 +57,7 @@ class DirectoryStarts {
   chunk::Disks& disks_;
   const uint64_t life_;
   std::set<uint64_t> return_lives_;
-  std::vector<StoreId> names_;         // by disk; 0: it failed
+  std::vector<StoreId> names_;         // the store id of each disk; 0 if the disk failed
   std::map<StoreId, uint64_t> known_;  // the cluster's counts for restored directories
   std::vector<chunk::ShardName> lost_logs_;
 };

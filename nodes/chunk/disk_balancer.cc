@@ -57,7 +57,7 @@ Task<> DiskBalancer::run() {
   for (;;) {
     const auto move = next_move();
     if (move && co_await perform(*move))
-      co_await parts_.disks.status();  // the next move goes by the space that is left now
+      co_await parts_.disks.status();  // refresh the free space for the next move
     else
       co_await env_.sleep(kBalancerRest);
   }
@@ -104,7 +104,7 @@ Task<bool> DiskBalancer::perform(Move move) {
   const auto moved = co_await chunk::move_shard(
       from, to, name, [this](uint64_t bytes) { return parts_.pace.wait(bytes); });
   co_await parts_.pace.give_way(env_.now() - begin);
-  const bool done = moved || !from.contains(name);  // or it was deleted meanwhile
+  const bool done = moved || !from.contains(name);  // a shard deleted meanwhile counts as done
   trouble_[move.from] = done ? "" : moved.error().message;
   // A damaged shard is repaired in place first, and moved later.
   if (!done && !moved.error().is(Code::kNoSpace)) parts_.verdicts.doubt(name);

@@ -37,11 +37,11 @@ class DiskBalancer {
   DiskBalancer(Env& env, const Parts& parts);
 
   void register_with(rpc::Server& server);
-  // Before anything is stored: finds the disks that are being emptied.
+  // Finds the disks that are being drained. Call it before any shard is stored.
   Task<> recover();
-  // The same for one disk, which may have been reopened after a failure.
+  // Reloads the drain state of one disk, which may have been reopened after a failure.
   Task<> recover(size_t disk);
-  // Until cancelled.
+  // Moves shards between disks until cancelled.
   Task<> run();
 
  private:
@@ -59,7 +59,7 @@ class DiskBalancer {
 
   Env& env_;
   const Parts parts_;
-  std::vector<chunk::ShardName> tried_last_;  // by disk; a shard that fails blocks no other
+  std::vector<chunk::ShardName> tried_last_;  // per disk; a failing shard blocks no other
   std::vector<std::string> trouble_;          // by disk: the error of the last move
 };
 

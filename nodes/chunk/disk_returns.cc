@@ -18,7 +18,7 @@ namespace {
 constexpr Duration kFailedDiskProbeEvery = 2s;
 constexpr Duration kFirstProbation = 10s;
 constexpr Duration kProbationMax = 1h;
-constexpr Duration kFailuresForgottenAfter = 24h;  // of use without a failure
+constexpr Duration kFailuresForgottenAfter = 24h;  // time in use without a failure
 
 }  // namespace
 

@@ -40,7 +40,7 @@ class DiskReturns {
   };
   DiskReturns(Env& env, const Parts& parts) : env_(env), parts_(parts) {}
 
-  // Until cancelled.
+  // Watches for failed disks that work again, until cancelled.
   Task<> run();
 
  private:

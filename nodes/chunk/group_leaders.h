@@ -23,14 +23,14 @@ class GroupLeaders {
  public:
   GroupLeaders(Ways& ways, NodeId node, StoreId store) : ways_(ways), node_(node), store_(store) {}
 
-  // Takes the reply to a heartbeat or a pulse.
+  // Updates the table of group leaders from the reply to a heartbeat or a keep-alive pulse.
   void take(const proto::HeartbeatReply& reply);
-  // False: everything goes through the root group's leader, and all blocks count as that group's.
+  // Whether the group table has arrived. Until then all blocks count as the root group's.
   bool known() const { return tenure_ != 0; }
   uint64_t digest() const { return digest_; }
 
   GroupId group_of(BlockId block) const;
-  // Null while the group has no leader. Valid until the next take().
+  // The leader of the block's group, or null if it has none. Valid until the next take().
   const Address* leader_of(BlockId block) const;
   // The highest block id of the block's group.
   uint64_t end_of_group(BlockId block) const;

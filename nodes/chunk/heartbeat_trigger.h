@@ -1,6 +1,6 @@
 #pragma once
 // HeartbeatTrigger: lets the parts of a chunk server have the next heartbeat sent at once, because
-// they have news for the leader or want work from it. Requests that come close together share a
+// they have updates for the leader or want work from it. Requests that come close together share a
 // heartbeat. While the leader does not answer, heartbeats keep their interval and nobody waits for
 // them. Owned by the chunk node; one thread.
 
@@ -21,7 +21,7 @@ class HeartbeatTrigger {
   // second at most.
   Task<> delivered();
 
-  // The heartbeat loop calls begin() before it gathers its news, and end() after the call.
+  // The heartbeat loop calls begin() before it builds its report, and end() after the call.
   void begin();
   void end(bool answered);
   // Waits until the next heartbeat is due.

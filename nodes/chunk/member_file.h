@@ -21,7 +21,7 @@ class MemberFile {
 
   // The servers that any copy names for this cluster. The result refers to this object.
   Task<SavedMembers> read(ClusterId cluster);
-  // Writes each change, for ever. The disks are open.
+  // Saves each change of the member list, until cancelled. The disks must be open.
   Task<> run();
 
  private:

@@ -34,7 +34,7 @@ class PartService {
   Env& env_;
   ShardReads reads_;
   ServerHealth health_;
-  uint64_t held_bytes_ = 0;  // the memory reserved for the reads under way
+  uint64_t held_bytes_ = 0;  // the memory reserved for the reads in flight
   Event ended_;
 };
 

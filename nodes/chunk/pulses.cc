@@ -16,8 +16,8 @@
 namespace dogfs::nodes {
 namespace {
 
-// A gatherer may die with one pulse, and leave the next unanswered. The heartbeat that follows must
-// still arrive before the chunk server counts as suspect.
+// The server that collects keep-alives may die holding one, and leave the next unanswered. The
+// heartbeat that follows must still arrive before the chunk server counts as suspect.
 constexpr Duration kPulseLimit = waits::kGlance;
 constexpr Duration kPulseEarlyMax = 50ms;
 constexpr Duration kAvoidGathererFor = 2s;
@@ -26,7 +26,7 @@ uint64_t is_long(uint32_t latency_us) {
   return proto::latency_of(latency_us) >= placement::Outliers::kMargin ? 1 : 0;
 }
 
-// Of everything but used space that the leader acts on, or that decides the cluster's health.
+// Hashes all fields that the leader acts on or that affect the cluster's health, except used space.
 uint64_t digest_of_condition(const proto::HeartbeatRequest& heartbeat) {
   Digest digest;
   digest.add(uint64_t{heartbeat.doubts > 0}).add(uint64_t{heartbeat.report_due});

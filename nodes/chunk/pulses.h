@@ -1,8 +1,9 @@
 #pragma once
-// Pulses: in a large partitioned cluster, a chunk server without news only says that it lives. It
-// says so to the metadata server that the root group's leader has named, its gatherer. That leader
-// still gets a heartbeat when anything changes that it acts on, when a pulse fails, and every
-// kHeartbeatAtLeastEvery for the figures that it only shows. Owned by the Heartbeat; one thread.
+// Pulses: in a large partitioned cluster, a chunk server with nothing to report sends only a
+// keep-alive, a pulse. It goes to the metadata server that the root group's leader has named, its
+// gatherer. That leader still gets a heartbeat when anything changes that it acts on, when a pulse
+// fails, and every kHeartbeatAtLeastEvery for the figures that it only shows. Owned by the
+// Heartbeat; one thread.
 
 #include <chrono>
 #include <cstdint>
@@ -23,13 +24,13 @@ class Pulses {
  public:
   static constexpr Duration kHeartbeatAtLeastEvery = std::chrono::seconds(15);
 
-  // `interval`: from one sign of life to the next.
+  // `interval` is the time from one heartbeat or pulse to the next.
   Pulses(Env& env, GroupLeaders& leaders, Duration interval)
       : env_(env), leaders_(leaders), interval_(interval) {}
 
-  // A round of the heartbeat loop begins.
+  // Call at the start of each round of the heartbeat loop.
   void begin() { round_begun_ = env_.now(); }
-  // The root group's leader has answered this round's heartbeat.
+  // Records that the root group's leader has answered this round's heartbeat.
   void answered(const proto::HeartbeatRequest& heartbeat, const proto::HeartbeatReply& reply);
   // No pulse replaces a heartbeat until the next one is answered.
   void pause() { gatherer_.reset(); }
@@ -37,7 +38,7 @@ class Pulses {
   // Whether the heartbeat would tell the leader nothing that it needs now.
   bool can_replace(const proto::HeartbeatRequest& heartbeat) const;
   bool due() const;
-  // Needs can_replace(). After an error heartbeats replace pulses for a while.
+  // Sends a pulse; requires can_replace(). After an error, full heartbeats are used for a while.
   Task<Result<proto::HeartbeatReply>> send(proto::HeartbeatRequest heartbeat);
   // Shortens the time from this round to the next, so that no pulse is late.
   Duration shorten(Duration wait) const;

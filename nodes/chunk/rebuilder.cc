@@ -111,7 +111,7 @@ Task<> Rebuilder::work_off() {
     const auto done = co_await perform(std::move(task));
     if (!done) parts_.env.log().info("repair of block {}: {}", block, done.error());
     trouble_ = done ? "" : done.error().message.substr(0, kOwnTroubleBytesMax);
-    // The other tasks of a lost group would each wait as long.
+    // Drop the other tasks of an unavailable metadata group: each would time out, too.
     if (!done && lacks_group(done.error()))
       std::erase_if(tasks_, [&](const metadata::RepairTask& other) {
         return parts_.metadata.routes().in_one_group(other.block, block);

@@ -6,7 +6,7 @@
 // never deletes a shard: the leader finds orphans and orders their deletion.
 //
 // A shard without a checksum in the row is computed twice before the commit, from a different set
-// of sources if possible. A block with fewer than k sound shards is salvaged from the sound cells
+// of sources if possible. A block with fewer than k intact shards is salvaged from the intact cells
 // of its damaged shards (README.md).
 //
 // Tasks come from the leader in replies to heartbeats, and a server that runs low on tasks sends a
@@ -48,8 +48,8 @@ class HeartbeatTrigger;
 class MetadataCalls;
 
 struct RebuilderOptions {
-  size_t at_once = 3;                              // blocks
-  uint64_t bytes_per_second = 800 * limits::kMiB;  // of blocks, all together
+  size_t at_once = 3;                              // blocks repaired concurrently
+  uint64_t bytes_per_second = 800 * limits::kMiB;  // block bytes, shared by all repairs
 };
 
 class Rebuilder {
@@ -67,13 +67,13 @@ class Rebuilder {
   explicit Rebuilder(const Parts& parts);
 
   Task<> run();
-  // Drops the task if its block is already queued or under way, or the queue is full.
+  // Drops the task if its block is already queued or in progress, or the queue is full.
   void add(metadata::RepairTask task);
   // Whether this server has tasks or just finished one, so that the leader may have more.
   bool expects_more() const;
-  // The blocks that are queued or under way. The leader hands them to no other server.
+  // The blocks that are queued or in progress. The leader hands them to no other server.
   std::vector<BlockId> unfinished() const;
-  // Blocks whose salvage met a stripe with too few sound cells, until the leader has heard of them.
+  // Blocks that have a stripe with too few intact cells, and are not yet reported to the leader.
   std::vector<BlockId> unsalvageable() const;
   void reported(const std::vector<BlockId>& blocks);
   // Why the last repair failed; empty when it succeeded.

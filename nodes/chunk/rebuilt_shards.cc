@@ -9,7 +9,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kTargetLag = waits::kOperation;  // then a target is given up
+constexpr Duration kTargetLag = waits::kOperation;  // a target this far behind is given up
 
 }  // namespace
 

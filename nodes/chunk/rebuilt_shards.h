@@ -28,9 +28,9 @@ class RebuiltShards {
   Task<Result<void>> begin(Nursery& children);
   // Takes whole cells of each placed shard, in their order, for `block_bytes` bytes of the block.
   Task<Result<void>> write(std::vector<Buffer> shards, uint64_t block_bytes);
-  // The shards that are durable; one at least.
+  // Completes the writes and returns the durable shards. Fails if no shard is durable.
   Task<Result<std::vector<metadata::DurableShard>>> finish();
-  // Instead of finish().
+  // Discards the unfinished shards. Call it instead of finish().
   Task<> abort();
 
  private:
@@ -43,9 +43,9 @@ class RebuiltShards {
   const BlockFormat format_;
   const metadata::PlacedBlock placed_;
   std::optional<size_t> own_place_;          // this server's index among the placed shards
-  std::unique_ptr<chunk::ShardWriter> own_;  // null: none, or given up
-  std::shared_ptr<BlockWriter> others_;      // likewise
-  Error failure_{Code::kInvalid, "the repair names no shard"};  // the last one
+  std::unique_ptr<chunk::ShardWriter> own_;  // null if no shard is local, or its write failed
+  std::shared_ptr<BlockWriter> others_;      // null if no remote shard is being written
+  Error failure_{Code::kInvalid, "the repair names no shard"};  // the last error
 };
 
 }  // namespace dogfs::nodes

@@ -18,7 +18,7 @@ class RepairPace {
       : env_(env), clients_(clients), bytes_per_second_(std::max<uint64_t>(1, bytes_per_second)) {}
 
   uint64_t bytes_per_second() const { return bytes_per_second_; }
-  uint64_t bytes() const { return bytes_; }  // so far
+  uint64_t bytes() const { return bytes_; }  // total bytes admitted so far
   // Waits until the rate limit allows reading this many bytes.
   Task<> wait(uint64_t bytes) {
     const auto takes = std::chrono::nanoseconds(bytes * 1'000'000'000 / bytes_per_second_);
@@ -34,7 +34,7 @@ class RepairPace {
     pauses_ = std::clamp(clients_.slowed() ? 2 * pauses_ : pauses_ - 1, kPausesMin, most);
     co_await env_.sleep(std::min<Duration>(pauses_ * worked, kGiveWayMax));
   }
-  // While blocks without a margin are repaired, pauses grow less.
+  // Shortens the longest pause, for the repair of blocks that have no redundancy left.
   void hurry(bool hurried) { hurried_ = hurried; }
 
  private:

@@ -1,7 +1,7 @@
 #pragma once
-// copy_shard(): copies a sound shard from one server to another, which reads 1/k of the bytes that
-// a rebuild would. Both servers verify the bytes that they send and store. The copy counts only if
-// its checksum matches the block's row.
+// copy_shard(): copies an intact shard from one server to another, which reads 1/k of the bytes
+// that a rebuild would. Both servers verify the bytes that they send and store. The copy counts
+// only if its checksum matches the block's row.
 
 #include "core/base/error.h"
 #include "core/chunk/shard_file.h"

@@ -15,7 +15,7 @@ void WorkStreams::start(Nursery& children, bool repairing) {
 }
 
 Task<> WorkStreams::call(Address server) {
-  Stream& stream = streams_.at(server);  // start() keeps it while it is calling
+  Stream& stream = streams_.at(server);  // start() does not erase it during a call
   while (std::exchange(stream.again, false)) {
     const auto outcome = co_await exchange_(server);
     if (!outcome) {

@@ -1,7 +1,7 @@
 #pragma once
-// WorkStreams: when a chunk server exchanges work with which metadata server. At most one call to
-// each server is under way, and no call waits for another server's. Without work no server is
-// called. Owned by the Heartbeat, which calls start() after each round; one thread.
+// WorkStreams: schedules the calls by which a chunk server gets work from metadata servers. At most
+// one call to each server is in flight, and no call waits for another server's. Without work no
+// server is called. Owned by the Heartbeat, which calls start() after each round; one thread.
 
 #include <functional>
 #include <map>
@@ -29,8 +29,8 @@ class WorkStreams {
 
   // The next start() calls this server.
   void want(const Address& server) { streams_[server].wanted = true; }
-  // Also calls the servers that had more work, and while `repairing` those that gave repairs. A
-  // failed call is not repeated until the server is wanted again.
+  // Calls the wanted servers, those with more work and, while `repairing`, those that gave repairs.
+  // A failed call is not repeated until the server is wanted again.
   void start(Nursery& children, bool repairing);
 
  private:
@@ -38,7 +38,7 @@ class WorkStreams {
     bool wanted = false;
     bool gave_repairs = false;
     bool calling = false;
-    bool again = false;  // as soon as the call under way is answered
+    bool again = false;  // call again as soon as the call in flight is answered
   };
 
   Task<> call(Address server);

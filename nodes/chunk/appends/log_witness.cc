@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kPlaceFile = "log-position";
 constexpr std::string_view kPlaceMagic = "DOGPLACE";
 constexpr size_t kPlaceBytes = 40;
-constexpr Duration kWritePlaceEvery = 2s;  // at most: each write costs a sync on every disk
+constexpr Duration kWritePlaceEvery = 2s;  // limited, as each write syncs every disk
 
 }  // namespace
 

@@ -57,13 +57,13 @@ Task<> DiskProbes::keep_probing(size_t disk) {
     gauge.latency = co_await probe(disk);
     gauge.under_way_since.reset();
     gauge.measured = env_.now();
-    // The next probe confirms a long one, or replaces it before it was reported often.
+    // Repeat a slow probe, so that a single outlier is replaced before it is reported often.
     if (gauge.latency >= kLongWait) gauge.wanted.set();
     co_await env_.sleep(kDiskProbesApart);
   }
 }
 
-// Errors are the business of Disks, which sees them, too.
+// Ignores I/O errors, because the Disks class sees and handles them, too.
 Task<std::optional<Duration>> DiskProbes::probe(size_t disk) {
   if (disks_.failed(disk)) co_return std::nullopt;
   const Instant begun = env_.now();

@@ -1,7 +1,7 @@
 #pragma once
 // DiskProbes: measures each disk of a chunk server with the same small durable write, so that the
 // leader can compare disks whose loads differ. A disk is probed only after an operation took long,
-// and when the leader asks; a sound, idle disk is left alone. Owned by the Heartbeat, which runs
+// and when the leader asks; a healthy, idle disk is left alone. Owned by the Heartbeat, which runs
 // run(); one thread.
 
 #include <cstddef>
@@ -26,12 +26,12 @@ class DiskProbes {
  public:
   DiskProbes(Env& env, chunk::Disks& disks);
 
-  // For ever.
+  // Runs the requested disk probes until cancelled.
   Task<> run();
-  // Has those disks probed on which an operation took long since the last look, or `all`.
+  // Requests a probe of each disk that had a slow operation since the last call, or of `all` disks.
   void look(bool all);
-  // Of the last probe, or of the probe under way if that takes longer. Absent: no probe has
-  // succeeded lately.
+  // The latency of the disk's last probe, or the age of the running probe if that is longer.
+  // Returns nothing if no probe has succeeded lately.
   std::optional<Duration> latency(size_t disk) const;
 
  private:
@@ -49,7 +49,7 @@ class DiskProbes {
 
   Env& env_;
   chunk::Disks& disks_;
-  std::deque<Gauge> gauges_;  // by disk
+  std::deque<Gauge> gauges_;  // one gauge per disk
 };
 
 }  // namespace dogfs::nodes

@@ -71,7 +71,8 @@ Task<> LinkProbes::run() {
   }
 }
 
-// Spread over all ids, because neighbours may share a rack. Each server begins behind its own id.
+// Peers are spread over all ids, as neighbours may share a rack. Each server starts after its own
+// id.
 std::vector<Address> LinkProbes::peers() const {
   std::vector<const placement::Node*> sound;
   size_t first = 0;
@@ -93,7 +94,7 @@ std::vector<Address> LinkProbes::peers() const {
   return chosen;
 }
 
-// The first answer ends the round.
+// Pings several peers at once, and stops at the first answer.
 Task<> LinkProbes::ping_peers(Nursery& children) {
   std::vector<Address> chosen = peers();
   const auto turn = static_cast<size_t>((env_.now() - Instant()) / kPingsApart);

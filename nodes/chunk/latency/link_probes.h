@@ -27,17 +27,17 @@ namespace dogfs::nodes {
 
 class LinkProbes {
  public:
-  // `map` is the server's copy, which outlives this.
+  // `map` is the server's copy of the cluster map, and must outlive this object.
   LinkProbes(Env& env, rpc::Client& rpc, const placement::ClusterMap& map, NodeId self)
       : env_(env), rpc_(rpc), map_(map), self_(self), wanted_(env), answered_(env) {}
 
-  // Answers the pings of other servers, and echoes.
+  // Registers the handlers for ping and echo requests.
   static void register_with(rpc::Server& server);
-  // For ever.
+  // Pings peers after slow heartbeats, until cancelled.
   Task<> run();
-  // A heartbeat was answered, or given up, after so long.
+  // Records how long a heartbeat took to be answered or to time out.
   void heartbeat_took(Duration time);
-  // Absent before the first heartbeat, and while the names of all peers are looked up.
+  // Returns nothing before the first heartbeat, and while all peers' host names are being resolved.
   std::optional<Duration> round_trip() const;
   // A few chunk servers whose links are not known to be slow.
   std::vector<Address> peers() const;
@@ -51,7 +51,7 @@ class LinkProbes {
   const placement::ClusterMap& map_;
   const NodeId self_;
   Event wanted_;
-  Event answered_;  // by some peer, in this round
+  Event answered_;  // set when any peer answers in this round
   std::optional<Duration> heartbeat_;
   std::optional<Duration> quickest_peer_;
   Instant peer_answered_;

@@ -19,8 +19,8 @@
 namespace dogfs::nodes {
 namespace {
 
-// A train has so many pairs of an empty and a loaded ping. A slow train ends early, and its time is
-// extrapolated.
+// A train (a burst of test pings) has this many pairs of an empty and a loaded ping. A slow train
+// ends early, and its time is extrapolated.
 constexpr int kTrainPairs = 16;
 constexpr size_t kTrainLoadBytes = 24 * limits::kKiB;
 constexpr Duration kTrainLasts = 500ms;
@@ -33,14 +33,14 @@ constexpr Duration kSuspectTrainsApart = 400ms;
 constexpr Duration kTrainHoldsFor = 4s;
 // A slow train has filled its link for kTrainLasts, so this leaves 95 % of the link to others.
 constexpr Duration kSlowTrainsApart = 20 * kTrainLasts;
-constexpr int kHurriedRoundsMax = 12;  // the leader needs Outliers::kReportsMin
+constexpr int kHurriedRoundsMax = 12;  // the leader needs Outliers::kReportsMin reports
 constexpr Duration kPaddedPingEvery = 20s;
 
 }  // namespace
 
 void TransferProbes::register_with(rpc::Server& server) {
   server.handle_one_way(rpc::Method::kShardLate, [this](const rpc::Call&) {
-    // A long round trip needs no further evidence.
+    // A long round trip already proves a slow link, so no test transfer is needed.
     if (links_.round_trip() >= placement::Outliers::kMargin) return;
     // Mutant M4402: a chunk server ignores the reports of late shards.
     if (MUTANT("M4402")) return;
@@ -83,7 +83,7 @@ Task<> TransferProbes::await_reason() {
   }
 }
 
-// A suspect hurries, so that no verdict rests on one train.
+// A suspected server tests again sooner, so that no verdict rests on one test transfer.
 Task<> TransferProbes::rest() {
   const bool slow = has_result() && *time_ >= placement::Outliers::kMargin;
   const Instant next = env_.now() + (slow ? kSlowTrainsApart : kTrainsApart);
@@ -96,7 +96,7 @@ Task<> TransferProbes::rest() {
   }
 }
 
-// A quick train ends the round. A slow train alone says nothing, since the peer may be at fault.
+// A fast test transfer ends the round. One slow transfer proves nothing: the peer may be at fault.
 Task<> TransferProbes::test_peers(Nursery& children) {
   const std::vector<Address> peers = links_.peers();
   const Buffer load = Buffer::take(std::string(kTrainLoadBytes, '\0'));

@@ -24,9 +24,9 @@ class TransferProbes {
   TransferProbes(Env& env, rpc::Client& rpc, const LinkProbes& links)
       : env_(env), rpc_(rpc), links_(links), wanted_(env), train_ended_(env) {}
 
-  // Hears the reports of writers.
+  // Registers the handler for writers' reports of late shards.
   void register_with(rpc::Server& server);
-  // For ever.
+  // Runs test transfers on demand, until cancelled.
   Task<> run();
   void tell(proto::HeartbeatRequest& request) const;
   void take(const proto::HeartbeatReply& reply);
@@ -37,7 +37,7 @@ class TransferProbes {
   bool has_result() const;
   Task<> test_peers(Nursery& children);
   Task<> test_peer(Address peer, Buffer load);
-  // Absent: the peer does not answer. Outliers::kEndless: it answers only small packets.
+  // Times a burst of pings. Nothing: no answer. Outliers::kEndless: only small packets pass.
   Task<std::optional<Duration>> time_train(Address peer, Buffer load);
 
   Env& env_;
@@ -45,12 +45,12 @@ class TransferProbes {
   const LinkProbes& links_;
   Event wanted_;
   Event train_ended_;
-  std::vector<std::optional<Duration>> trains_;  // that have ended in this round
+  std::vector<std::optional<Duration>> trains_;  // times of this round's finished bursts
   std::optional<Duration> time_;
   Instant holds_until_;
-  int hurried_rounds_ = 0;  // in a row
+  int hurried_rounds_ = 0;  // consecutive rounds with a shortened pause
   std::optional<Instant> called_late_;
-  bool suspect_ = false;  // says the leader
+  bool suspect_ = false;  // the leader suspects this server's links
 };
 
 }  // namespace dogfs::nodes

@@ -16,7 +16,7 @@ namespace {
 
 constexpr Duration kCopierCallLimit = waits::kCommit;
 constexpr Duration kCopierShardLag =
-    waits::kShardLag;  // then a server is given up, unless it is needed
+    waits::kShardLag;  // a server this far behind is given up, unless it is needed
 constexpr Duration kCopierReadHedge = waits::kHedge;
 constexpr Duration kCopierReadLimit = waits::kOperation;
 constexpr size_t kCopierBatchBytes = 1 * limits::kMiB;

@@ -45,7 +45,7 @@ class BlockCopier {
   struct Copy {
     metadata::ConversionBegun to;
     Read read;
-    metadata::FileHandle file = {};  // for whoever finds a shard and no metadata
+    metadata::FileHandle file = {};  // stored in shards, for recovery without metadata
     placement::RoomUse room_use = placement::RoomUse::kNewData;
     bool needs_all_shards = true;
   };

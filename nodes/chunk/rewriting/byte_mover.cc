@@ -20,7 +20,7 @@ constexpr uint64_t kMoverReadBytes = 1 * limits::kMiB;
 
 uint64_t end_of_range(const metadata::MovedRange& range) { return range.offset + range.length; }
 
-// A file's ranges that touch become one range, so that no extent is cut.
+// A file's ranges that touch become one range, so that no extent is split.
 void add_ranges_of(const metadata::PackedFile& file, BlockId block,
                    std::vector<metadata::MovedRange>& out) {
   for (const auto& [offset, length] : file.ranges) {
@@ -113,7 +113,7 @@ Task<Result<void>> ByteMover::add_live_bytes(BlockId block) {
   }
 }
 
-// Ranges that overlap are copied as one stretch. Only a stretch longer than a block is cut.
+// Overlapping ranges are copied as one range, which is split only if it is longer than a block.
 Task<Result<void>> ByteMover::add_ranges(metadata::LocatedBlock block, Ranges ranges) {
   if (ranges.empty()) co_return Result<void>();
   std::ranges::sort(ranges, {},

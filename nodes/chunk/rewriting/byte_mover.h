@@ -36,8 +36,8 @@ class ByteMover {
   proto::CompactionReport& report_;
   const metadata::RewriteTask task_;
   Session session_;
-  std::string bytes_;  // of the next block
-  Ranges ranges_;      // that they are a copy of
+  std::string bytes_;  // the content of the new block, gathered so far
+  Ranges ranges_;      // the source ranges that bytes_ was copied from
 };
 
 }  // namespace dogfs::nodes

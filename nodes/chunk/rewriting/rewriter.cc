@@ -51,7 +51,7 @@ Task<> Rewriter::work_off(Lane& lane) {
     const auto done = co_await perform(std::move(task));
     if (!done) parts_.env.log().info("a rewrite is put off: {}", done.error());
     unfinished_.erase(id);
-    // The other tasks of a lost group would each wait as long.
+    // Drop the other tasks of an unavailable metadata group: each would time out, too.
     const Routes& routes = parts_.copier.parts().metadata.routes();
     if (!done && lacks_group(done.error()))
       std::erase_if(lane, [&](const metadata::RewriteTask& other) {

@@ -19,7 +19,7 @@ class HeartbeatTrigger;
 class Rebuilder;
 
 struct RewriterOptions {
-  uint64_t bytes_per_second = 8 * limits::kMiB;  // of moves
+  uint64_t bytes_per_second = 8 * limits::kMiB;  // the rate limit for moving bytes
 };
 
 class Rewriter {
