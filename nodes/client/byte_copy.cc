@@ -46,7 +46,7 @@ Task<Result<Changed>> copy_bytes(Client& client, metadata::Copy copy) {
   if (opened.id != file->file().file)
     co_return fail(Code::kUnavailable, Reason::kChangedMeanwhile,
                    "{} was replaced before it was copied; try again", metadata::shown(copy.from));
-  // The digests may be those of other bytes than were opened.
+  // The file changed before it was opened, so its digests may not match the bytes that are read.
   if (opened.version() != source.version())
     std::erase_if(opened.inode.labels, metadata::speaks_of_content);
   CO_TRY(attributes, co_await attributes_of_byte_copy(client, copy, std::move(opened.inode)));

@@ -29,7 +29,7 @@ Task<Result<Session::At<metadata::Reply>>> take_copy_steps(LeaseParts leases, Se
     auto answer = co_await session.execute(operation);
     const auto* more = answer ? std::get_if<metadata::UploadStarted>(&answer->value) : nullptr;
     if (more != nullptr && steps.upload == more->file) continue;
-    // Nobody waits a second time for servers that do not answer: the lease expires.
+    // Do not wait again for unresponsive servers just to abandon the lease: it expires by itself.
     if (lease && !answer && !answer.error().is(Code::kUnavailable) &&
         !answer.error().is(Code::kUnknown))
       co_await lease->abandon();

@@ -23,7 +23,7 @@ class Client;
 class DirectoryPages {
  public:
   DirectoryPages(Client& client, std::string path);
-  // Starts behind `query.after`. A limit of 0 asks for the largest pages.
+  // Starts after `query.after`. A limit of 0 asks for the largest pages.
   DirectoryPages(Client& client, metadata::ListQuery query);
 
   bool at_end() const { return at_end_; }

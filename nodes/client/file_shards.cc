@@ -57,7 +57,7 @@ class ShardQuestions {
     const bool silent =
         denied ||
         (!reply && (reply.error().is(Code::kUnavailable) || reply.error().is(Code::kUnknown)));
-    // A log that was just opened may not exist yet: it is there by the leader's word.
+    // An append log that was just opened may not exist yet, so trust the leader that it is there.
     if (block_.open_end() && !silent) {
       place.state = PlaceState::kThere;
       co_return;
@@ -91,7 +91,8 @@ uint64_t place_blocks_at_pieces(metadata::FileLocation& location) {
   return end;
 }
 
-// Nothing if a server refuses a capability that is not `fresh`. Else that server counts as silent.
+// Returns nothing if a server refuses a capability that is not `fresh`. A server that refuses a
+// fresh capability counts as unresponsive.
 Task<std::optional<std::vector<ShardPlace>>> places_of(Env& env, rpc::Client& rpc,
                                                        metadata::LocatedBlock block,
                                                        KnownShards& known, bool fresh) {
@@ -134,7 +135,7 @@ Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& sessio
     size_t left = location.blocks.size();
     for (const auto& block : location.blocks) {
       auto places = co_await places_of(env, rpc, block, known, &block == &location.blocks.front());
-      // Capabilities expire while the blocks before are asked for: locate the rest again.
+      // Capabilities can expire while earlier blocks are checked, so locate the rest again.
       more = more || !places;
       if (!places) break;
       offset = block.file_offset + (location.in_pieces ? 0 : block.length);

@@ -1,7 +1,7 @@
 #pragma once
-// FileShards: where the shards of a file lie, and what their servers say of each when they are
-// asked: that its file is there and has the checksum that the metadata demand; and on request, that
-// its bytes are sound.
+// FileShards: where the shards of a file are stored, and the state that their servers report:
+// whether each shard exists with the checksum that the metadata expect and, on request, whether its
+// bytes are intact.
 
 #include <cstdint>
 #include <map>
@@ -27,22 +27,22 @@ class Session;
 struct ShardPlace {
   enum class State {
     kThere,
-    kNone,    // the metadata know that it is missing
-    kLost,    // they do not: its server has not got it, or another one
-    kSilent,  // its server did not answer
+    kNone,    // the metadata record the shard as missing
+    kLost,    // the metadata list the shard, but its server lacks it or has a different one
+    kSilent,  // the shard's server did not answer
   };
   uint32_t index = 0;
-  NodeId node;  // 0: none
+  NodeId node;  // 0 if no server has the shard
   State state = State::kNone;
-  std::string trouble;  // of kLost and kSilent
-  bool leaves = false;  // its server is being emptied
+  std::string trouble;  // the error text for kLost and kSilent
+  bool leaves = false;  // the shard's server is being drained
 };
 
 struct BlockShards {
   metadata::LocatedBlock block;
-  std::vector<ShardPlace> shards;  // all that the policy has, by index
+  std::vector<ShardPlace> shards;  // every shard of the storage policy, by index
   size_t count(ShardPlace::State state) const;
-  // So many have to be there for the block to be read.
+  // The number of shards that are required to read the block.
   size_t needed() const {
     if (block.open_end()) return metadata::append_seal_quorum(shards.size());
     return block.log ? 1 : block.policy.data_shards();
@@ -51,18 +51,18 @@ struct BlockShards {
 
 struct FileShards {
   uint64_t length = 0;
-  bool in_metadata = false;  // its bytes are: it has no blocks
+  bool in_metadata = false;  // the file's bytes are inline, so it has no blocks
   std::vector<BlockShards> blocks;
 };
 
-// What the questions about many files share.
+// Options and cached results that find_shards() calls for many files share.
 struct KnownShards {
-  bool verify = false;  // servers read each shard, all of it
-  // Blocks that were asked about before, as they are shared by many small files, by placement.
+  bool verify = false;  // servers read and verify each whole shard
+  // Results for blocks that were checked already, since many small files can share a block.
   std::map<std::pair<BlockId, PlacementVersion>, std::vector<ShardPlace>> blocks;
 };
 
-// kNotFound; kPrecondition: it is a directory; kUnavailable.
+// Checks each shard of a file at its server. kNotFound; kPrecondition: a directory; kUnavailable.
 Task<Result<FileShards>> find_shards(Env& env, rpc::Client& rpc, Session& session, std::string path,
                                      metadata::FileHandle file, KnownShards& known);
 

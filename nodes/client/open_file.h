@@ -4,7 +4,8 @@
 // reads at a time; any may be cancelled.
 //
 // Every read gives bytes of the file as it was when it was opened, or an error: also after the file
-// was appended to, cut, replaced or removed, and after repair or compaction has moved its bytes.
+// was appended to, truncated, replaced or removed, and after repair or compaction has moved its
+// bytes.
 
 #include <cstdint>
 #include <memory>
@@ -41,10 +42,11 @@ class OpenFile {
   // The log index at which the file had these bytes.
   LogIndex position() const;
 
-  // Fewer bytes only where the file ends. Errors as of Client::get(); kUnavailable also says that
-  // the file was cut, replaced or removed, and that these bytes have been deleted since.
+  // Returns fewer bytes only where the file ends. Errors as for Client::get(); kUnavailable also
+  // says that the file was truncated, replaced or removed, and that these bytes have been deleted
+  // since.
   Task<Result<Buffer>> read(uint64_t offset, size_t length);
-  // The same into a sink, without a copy, and with bounded memory however long the range is.
+  // Reads into a sink, without a copy, and with bounded memory however long the range is.
   Task<Result<GetResult>> read(uint64_t offset, uint64_t length, ByteSink& sink);
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
-// SecurityAdmin: what an operator asks about a cluster's trust. Its owner runs run() beside the
-// calls; one thread. The Env's trust is that of the root key, or of an admin.
+// SecurityAdmin: an operator's calls to inspect and change a cluster's security. Its owner runs
+// run() beside the calls; one thread. The Env's trust is that of the root key, or of an admin.
 //
 // Each change is one log entry, and may be asked for again after kUnknown. With `dry_run` nothing
 // changes. Errors: those of MetadataCalls::ask; kDenied; kPrecondition when the plan names somebody
@@ -26,19 +26,19 @@ struct SecurityReport {
   using Server = proto::TrustedServer;
   ClusterId cluster;
   trust::State state;           // without wrapped seeds; version 0: the cluster was never secure
-  std::vector<Server> servers;  // of the cluster map, those that are not gone
+  std::vector<Server> servers;  // the servers in the cluster map that are not gone
   std::vector<proto::UnprovenCaller> callers;
-  WallTime now;  // of the leader, by which tokens expire
+  WallTime now;  // the leader's clock, by which tokens expire
 
-  // The server has yet to follow the last change. A server that is locked out never will.
+  // Whether the server has yet to apply the last change. A locked-out server never will.
   bool is_awaited(const Server& server) const;
-  // No server is awaited.
+  // Whether all servers that are not locked out have applied the last change.
   bool settled() const;
 };
 
 struct SecurityPlan {
-  std::vector<std::string> lines;       // what is done, for a person
-  std::vector<std::string> locked_out;  // who would be; a line for each
+  std::vector<std::string> lines;       // the steps, as text for the operator
+  std::vector<std::string> locked_out;  // one line for each party that would be locked out
 };
 
 struct SecurityStep {
@@ -54,7 +54,7 @@ class SecurityAdmin {
                 Duration limit = waits::kOperation);
   Task<> run() { return calls_.run(); }
 
-  // Anybody may ask while the cluster does not require proofs.
+  // Anybody may request the report while the cluster does not require authentication.
   Task<Result<SecurityReport>> report();
 
   // Gives a cluster that never was secure its authority and root key, and sets Mode::kAllow: call
@@ -64,7 +64,7 @@ class SecurityAdmin {
   Task<Result<SecurityPlan>> install(trust::Foundation foundation, SecurityStep step = {});
   Task<Result<SecurityPlan>> set_mode(trust::Mode mode, SecurityStep step = {});
 
-  // For a new recovery file. Both need the root key, and change nothing.
+  // These fetch the secrets for a new recovery file. Both need the root key, and change nothing.
   Task<Result<trust::Foundation>> foundation();
   Task<Result<trust::Foundation>> next_foundation();
   // Ends the trust in all authorities but the newest.

@@ -23,7 +23,7 @@ struct StoredPolicy {
 // Asks only metadata servers. Without the right to read the file, its attributes stand for its
 // blocks. kNotFound.
 Task<Result<StoredPolicy>> find_stored_policy(Client& client, std::string path);
-// The same in one round trip, for a caller that has the attributes of the file.
+// Finds the stored policy in one round trip, for a caller that has the attributes of the file.
 Task<Result<StoredPolicy>> find_stored_policy(Client& client, std::string path,
                                               metadata::Attributes file);
 

@@ -20,7 +20,7 @@ std::string slash_of(std::string_view directory) {
   return fmt::format("{}/{}", directory, metadata::kLastPiece);
 }
 
-// One walk. Without a target it removes.
+// Moves one tree file by file, or removes it if there is no target.
 class TreeSteps {
  public:
   TreeSteps(Env& env, Client& client) : env_(env), client_(client) {}
@@ -34,7 +34,7 @@ class TreeSteps {
   }
 
  private:
-  // Whatever is gone meanwhile needs no step.
+  // A file that has vanished meanwhile is not an error.
   Result<void> note(const Result<Changed>& step) {
     if (step) last_.position = std::max(last_.position, step->position);
     if (step || step.error().is(Code::kNotFound)) return {};
@@ -143,7 +143,7 @@ class TreeSteps {
   Env& env_;
   Client& client_;
   Changed last_;
-  std::set<std::string> slashes_taken_;  // by slash_of(), of the directories that are being taken
+  std::set<std::string> slashes_taken_;  // slash_of() each directory being moved or removed
 };
 
 }  // namespace

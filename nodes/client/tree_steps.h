@@ -11,7 +11,7 @@
 namespace dogfs::nodes {
 
 Task<Result<Changed>> remove_file_by_file(Env& env, Client& client, std::string path);
-// `refusal`: of the single entry; it stands if the source is no directory.
+// `refusal` is the error of the one-entry rename. It is returned if the source is no directory.
 Task<Result<Changed>> move_file_by_file(Env& env, Client& client, metadata::Rename operation,
                                         Error refusal);
 

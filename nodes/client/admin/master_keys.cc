@@ -16,7 +16,7 @@ Task<> read_keys_of_ring(Nursery& children, Client& client, KeyHolder& holder) {
   if (const auto found = co_await client.key_ring()) holder.read(*found);
 }
 
-// Such a server names its keys only in a stale answer about the ring.
+// A server of an earlier release names its keys only in a stale answer about the ring.
 Task<> ask_earlier_release(Env& env, KeyHolder& holder) {
   Client client(
       env, {.metadata = {*Address::parse(holder.address)}, .refused_limit = 200ms, .stale = true});
@@ -82,7 +82,8 @@ Task<Result<MasterKeyRotation>> give_up_master_key(Env& env, Client& client, Gro
   if (ring.keys.empty()) co_return ring_is_empty();
   MasterKeyRotation rotation{.from = census.needed, .to = census.needed};
   const auto lost = census.check_is_lost();
-  if (const auto left = keys_to_renew(ring.keys); !lost && !left.empty()) {  // a run was cut off
+  // Resume an interrupted run.
+  if (const auto left = keys_to_renew(ring.keys); !lost && !left.empty()) {
     rotation.from = encryption::before_giving_up(left.begin()->second).master;
   } else {
     CO_TRY_VOID(lost);

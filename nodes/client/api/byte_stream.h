@@ -13,7 +13,8 @@ class ByteSource {
  public:
   virtual ~ByteSource() = default;
   // The next 1 to `max` bytes; empty at the end, and only there. Give as many as are at hand, up to
-  // `max`: what comes in one piece is not copied on its way to the network. An error ends the put.
+  // `max`: bytes returned in one buffer are not copied on its way to the network. An error ends the
+  // put.
   virtual Task<Result<Buffer>> read(size_t max) = 0;
 };
 

@@ -23,39 +23,39 @@ namespace dogfs::nodes {
 struct ClientOptions {
   std::vector<Address> metadata;  // some of the metadata servers; at least one
   ClusterId cluster;              // 0: the cluster of the first server that answers
-  // Who asks; then permissions are checked, and refused calls get kDenied. Absent: nothing is.
+  // The user whose permissions are checked (refusals give kDenied). If absent, none are checked.
   std::optional<metadata::Asker> asker;
   Duration operation_limit =
       waits::kOperation;  // for one metadata operation, all attempts together
   Duration refused_limit =
-      waits::kOperation;  // the same, while all metadata servers refuse the connection
-  // A put: bytes of blocks not yet committed, kept so that a block can be written again elsewhere.
+      waits::kOperation;  // the limit while all metadata servers refuse connections
+  // A put's memory for uncommitted blocks, which are kept so they can be rewritten elsewhere.
   size_t write_memory = 72 * limits::kMiB;
   // A server this far behind the others is given up for the block.
   Duration shard_lag = waits::kShardLag;
-  // A get: bytes asked for ahead of the sink; two pieces of 2 MiB, or of a stripe, in any case.
-  // With 4 MiB or more, a get that runs at 100 MiB/s has two pieces of up to 4 MiB. A long, fast
-  // link gets up to eight times as much.
+  // The bytes that a get prefetches; at least two pieces of 2 MiB, or of a stripe. With 4 MiB or
+  // more, a get that runs at 100 MiB/s has two pieces of up to 4 MiB. A long, fast link gets up to
+  // eight times as much.
   size_t read_ahead = 4 * limits::kMiB;
-  // A shard that has not come after this, or as soon as reads usually do, is asked for elsewhere.
+  // A shard read is hedged at another server after this time, or once it takes longer than usual.
   Duration read_hedge = waits::kHedge;
-  // Of silence, for any part of a block; once more when the part was moved meanwhile.
+  // The idle timeout for reading any part of a block. It restarts if the part has moved meanwhile.
   Duration read_limit = waits::kShardRead;
   Duration append_limit = waits::kShardWork;  // for one record, all attempts together
-  bool pack = true;                           // PutOptions::pack counts
-  // Any metadata server answers what is asked, as far as it has come: reads go on without a leader,
-  // and may not see the last changes. Changes need a leader as ever.
+  bool pack = true;  // false: never pack small files, whatever PutOptions::pack says
+  // Allows stale reads: any metadata server answers from the state that it has applied, so reads
+  // work without a leader but may miss the latest changes. Changes still need a leader.
   bool stale = false;
-  // Memory for bytes that are fetched ahead of a stream of short reads; 0: nothing is.
+  // Memory for prefetching ahead of sequential short reads; 0 disables it.
   size_t cache_bytes = 16 * limits::kMiB;
-  // That memory also keeps ranges of up to 1 MiB that are read more than once.
+  // The read cache also keeps ranges of up to 1 MiB that are read more than once.
   bool cache_repeats = false;
   // Every copy shares at most so many blocks by one log entry, which needs cluster version 14.
   // 0: only a copy that is too large for one entry takes steps.
   uint32_t copy_step_blocks = 0;
-  // Not 0: as Client::at_snapshot().
+  // If not 0, the client reads this tree snapshot, as with Client::at_snapshot().
   uint64_t snapshot = 0;
-  SavedMembers saved = {};  // of earlier runs, for when `metadata` is out of date
+  SavedMembers saved = {};  // servers known from earlier runs, in case `metadata` is outdated
 };
 
 // `position` in results: the log index at which the answer holds. Of two operations the one with
@@ -71,56 +71,56 @@ struct PutEncryption {
 };
 
 struct PutOptions {
-  std::optional<placement::Policy> policy;  // instead of the directory's
-  uint64_t block_bytes = 0;                 // likewise; 0: the directory's
+  std::optional<placement::Policy> policy;  // overrides the directory's storage policy
+  uint64_t block_bytes = 0;                 // 0: use the directory's block size
   uint32_t cell_bytes = 0;
   bool overwrite = true;  // false: kExists when there is a file
   // kPrecondition unless the file that is there has this version, by stat().
   std::optional<metadata::FileVersion> version;
-  metadata::InodeAttributes attributes;  // of the new file
-  // Of the new file; else the time of the put, as also in a cluster below version 6.
+  metadata::InodeAttributes attributes;  // the new file's attributes
+  // The new file's mtime. If absent, or below cluster version 6, the time of the put is used.
   std::optional<WallTime> modified;
-  // A small file shares an append block with others, unless it says itself how it is laid out.
+  // Lets a small file share an append block with others, unless the put sets its own layout.
   bool pack = true;
   std::optional<metadata::Keep> keep = {};  // what becomes of the file that is replaced
-  bool in_blocks = false;  // also a small one: only files with blocks can be joined (concatenate)
+  bool in_blocks = false;  // use blocks even for a small file, as concatenation requires
   // Called when all bytes were read from the source and before the file appears, once or more, with
-  // the attributes that it is to have: for what is known only then, such as a digest.
+  // the attributes that it is to have: for values known only then, such as a digest.
   std::function<void(metadata::InodeAttributes&)> complete;
-  std::optional<uint64_t> size;                  // if known beforehand: saves allocating in vain
+  std::optional<uint64_t> size;  // if known beforehand; avoids allocating unused blocks
   std::function<void(uint64_t bytes)> progress;  // bytes durable and committed so far
   uint64_t trace = 0;  // the id of a request, which chunk servers log; 0: none
-  // Instead of that of ClientOptions, and with short queues: for one put of very many.
+  // Overrides ClientOptions::write_memory and shortens queues, for many concurrent puts.
   std::optional<size_t> write_memory = {};
-  // For an object, or a part of it: called for each attempt, and counts instead of the conditions
-  // above. The path only says where the layout is looked for.
+  // Describes the S3 object or part to write. Called for each attempt; replaces `overwrite` and
+  // `version`. The path then only selects the layout.
   std::function<metadata::ObjectWrite()> object = {};
-  // Hears why the object was refused. Without an error the put tries again, and sends no byte
-  // twice.
+  // Called when the object is refused. If it returns no error, the put retries without sending any
+  // byte twice.
   std::function<Task<Result<void>>(metadata::ObjectOutcome)> refused = {};
   PutEncryption encryption = {};
 };
 struct PutResult {
   uint64_t bytes = 0;
   uint32_t blocks_below_full_width = 0;  // committed with fewer shards than the policy has
-  uint64_t deduplicated_bytes = 0;       // of blocks that were there already, and were not sent
+  uint64_t deduplicated_bytes = 0;       // bytes not sent because their blocks already existed
   LogIndex position;
-  metadata::ObjectChanged object = {};  // with PutOptions::object
+  metadata::ObjectChanged object = {};  // set if PutOptions::object was given
   std::optional<metadata::FileEncryption> encryption = {};
 };
 
 struct GetOptions {
   uint64_t offset = 0;  // at or past the end: no bytes
   uint64_t length = UINT64_MAX;
-  // This one, as stat() named it, whatever its path leads to by now. kNotFound: it is gone.
+  // Reads this file, from stat(), whatever the path names by now. kNotFound if the file is gone.
   std::optional<metadata::FileHandle> file = {};
   std::function<void(uint64_t bytes)> progress;  // bytes that the sink has taken
   uint64_t trace = 0;  // the id of a request, which chunk servers log; 0: none
   // A long get takes a lease on the file, and so reaches its end even if the file is replaced.
   bool hold = false;
-  // Where `file` is, as an ObjectQuery has just said: this spares the question.
+  // The location of `file` from a recent ObjectQuery, which saves a metadata lookup.
   std::optional<metadata::FileLocation> location = {};
-  // For a file that was put with it. kInvalid: it is missing, or the file has none; kDenied: wrong.
+  // The key that the file was put with. kInvalid if missing or not needed; kDenied if wrong.
   std::string customer_key = {};
 };
 struct OpenOptions {
@@ -132,13 +132,13 @@ struct OpenOptions {
 };
 struct GetResult {
   uint64_t bytes = 0;
-  uint64_t rebuilt_bytes = 0;  // of them, decoded from other shards
+  uint64_t rebuilt_bytes = 0;  // the part of `bytes` that was decoded from other shards
   LogIndex position;
 };
 
 struct Changed {
   LogIndex position;
-  std::string warning = {};  // of rename(from, to): plain files entered an encrypted directory
+  std::string warning = {};  // set if a rename moved plain files into an encrypted directory
 };
 
 }  // namespace dogfs::nodes

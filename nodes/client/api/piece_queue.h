@@ -23,7 +23,7 @@ class PieceQueue {
     if (!piece.empty()) pieces_.push_back(std::move(piece));
   }
 
-  // At most size() bytes.
+  // Removes and returns the first `bytes` bytes, which must not exceed size().
   std::vector<Buffer> take(size_t bytes) {
     std::vector<Buffer> taken;
     size_ -= bytes;

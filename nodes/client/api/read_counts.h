@@ -1,5 +1,5 @@
 #pragma once
-// ReadCounts: what the reads of a Client were spared so far, by readahead, by the cache and by
+// ReadCounts: the work that a Client's reads have saved so far by readahead, by the cache and by
 // shared frames. A plain value, for metrics and tests.
 
 #include <cstdint>
@@ -7,11 +7,11 @@
 namespace dogfs::nodes {
 
 struct ReadCounts {
-  uint64_t ahead_bytes = 0;     // that were there, or under way, when a read asked for them
-  uint64_t repeated_bytes = 0;  // that were kept from an earlier read
-  uint64_t cached_bytes = 0;    // in the cache now
-  uint64_t shared_reads = 0;    // of shards, that travelled in the frame of another read
-  uint64_t relocations = 0;     // questions for places that were known, and failed
+  uint64_t ahead_bytes = 0;     // bytes already prefetched or in flight when a read asked
+  uint64_t repeated_bytes = 0;  // bytes served from the cache of earlier reads
+  uint64_t cached_bytes = 0;    // bytes in the cache now
+  uint64_t shared_reads = 0;    // shard reads that shared a network frame with another read
+  uint64_t relocations = 0;     // lookups repeated because a known location failed
 };
 
 }  // namespace dogfs::nodes

@@ -43,7 +43,7 @@ class ExistingFiles {
   ExistingFiles(Env& env, Client& client, std::string path, EncryptionOptions options)
       : env_(env), client_(client), path_(std::move(path)), options_(std::move(options)) {}
 
-  // Files change and move during a pass, so the passes end with one that finds no work.
+  // Files change and move during a pass, so passes repeat until one finds no work.
   Task<Result<EncryptionReport>> run() {
     for (again_ = true; again_ && passes_ < kEncryptionPassesMax;) {
       CO_TRY_VOID(co_await begin_pass());
@@ -112,7 +112,7 @@ class ExistingFiles {
         if (piece.sealed && is_outdated(piece.sealed->key.ring_key, required)) co_return true;
         offset = piece.offset + piece.length;
       }
-      if (offset <= asked) break;  // it was cut meanwhile
+      if (offset <= asked) break;  // the file was truncated meanwhile
     }
     co_return false;
   }
@@ -169,7 +169,7 @@ class ExistingFiles {
       add_remaining(report_.remaining.locked, file.length, name_in_report(file));
       co_return Result<void>();
     }
-    if (file.appending) {  // the next pass knows its length
+    if (file.appending) {  // the next pass will know the file's length
       CO_TRY_VOID(co_await client_.close_appends(file.handle));
       co_return fail(Code::kUnavailable, "it is being appended to");
     }
@@ -191,8 +191,8 @@ class ExistingFiles {
     co_return Result<void>();
   }
 
-  // True: a rewrite would harm the file, and the report says so. The leader refuses a file that a
-  // mount has open.
+  // Returns true if a rewrite would harm the file, and the report says so. The leader refuses a
+  // file that a mount has open.
   Task<Result<bool>> skip_file_of_mount(StoredFile file) {
     if (file.linked) {
       add_remaining(report_.remaining.hard_links, file.length, name_in_report(file));
@@ -271,7 +271,7 @@ class ExistingFiles {
     return fail(error);
   }
 
-  // An entry of unknown origin may be from this tree.
+  // A trash entry of unknown origin may be from this tree.
   Task<Result<void>> survey_removed(metadata::ListEntry entry) {
     const std::string was = entry.attributes.removed ? entry.attributes.removed->path : path_;
     std::string place = "/.trash/" + entry.name;
@@ -369,12 +369,12 @@ class ExistingFiles {
   Client& client_;
   const std::string path_;
   const EncryptionOptions options_;
-  std::map<uint32_t, std::string> names_;   // of the ring's keys
-  std::map<std::string, uint32_t> newest_;  // version of each name
+  std::map<uint32_t, std::string> names_;   // the names of the ring's keys, by id
+  std::map<std::string, uint32_t> newest_;  // the newest version of each key name
   std::set<BlockId> packs_;
   EncryptionReport report_;
   Result<void> outcome_;
-  uint64_t listed_bytes_ = 0;  // of the entry of the trash that is surveyed
+  uint64_t listed_bytes_ = 0;  // bytes listed so far in the current trash entry
   int passes_ = 0;
   bool again_ = false;
 };

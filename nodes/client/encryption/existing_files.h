@@ -30,9 +30,9 @@ struct RemainingFiles {
 };
 
 struct EncryptionReport {
-  uint64_t encrypted = 0;  // were plain
-  uint64_t rekeyed = 0;    // had another key
-  uint64_t versions = 0;   // of both, noncurrent versions
+  uint64_t encrypted = 0;  // plain files that were encrypted
+  uint64_t rekeyed = 0;    // files that were re-encrypted from another key
+  uint64_t versions = 0;   // noncurrent versions among `encrypted` and `rekeyed`
   uint64_t bytes = 0;
 
   struct Remaining {
@@ -41,23 +41,23 @@ struct EncryptionReport {
     RemainingFiles unencrypted_directories;
     RemainingFiles trash;
     RemainingFiles upload_parts;
-    RemainingFiles hard_links;  // a rewrite would part their names
-    RemainingFiles sparse;      // a rewrite would store their holes
+    RemainingFiles hard_links;  // skipped: a rewrite would break the links
+    RemainingFiles sparse;      // skipped: a rewrite would fill the holes
   } remaining;
-  // Those that have a plain file, or a file with an older key, below the path.
+  // The snapshots that have a plain file, or a file with an older key, below the path.
   std::vector<metadata::TreeSnapshot> snapshots;
-  Code failure = Code::kUnavailable;  // of the first file that failed
+  Code failure = Code::kUnavailable;  // the error code of the first file that failed
   uint64_t customer_keys = 0;         // files whose key the cluster does not have
   uint64_t special_files = 0;         // symbolic links, pipes, sockets and devices
-  // Of the whole cluster. Such a put may have begun with an older key.
+  // The puts in progress in the whole cluster. They may have begun with an older key.
   uint64_t running_puts = 0;
   // Files that this call rewrote, and whose old bytes share a block with others until compaction.
   RemainingFiles packed;
-  uint64_t packs = 0;              // the number of those blocks
-  uint64_t unused_pack_bytes = 0;  // of the whole cluster; open packs are not counted
+  uint64_t packs = 0;              // the number of blocks that hold old bytes of `packed` files
+  uint64_t unused_pack_bytes = 0;  // cluster-wide; open packs are not counted
 };
 
-// kUnsupported, with the next step, below kKeyReplacementVersion.
+// Returns kUnsupported, with advice, if the cluster version is below kKeyReplacementVersion.
 Result<void> check_can_rewrite(uint32_t cluster_version);
 
 // A file that fails is reported, and the work goes on. kNotFound; kDenied; kUnsupported;

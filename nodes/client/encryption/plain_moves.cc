@@ -10,8 +10,8 @@ namespace dogfs::nodes {
 namespace {
 
 struct PlainFiles {
-  std::string first;    // in an encrypted directory
-  bool others = false;  // in directories without encryption
+  std::string first;    // the first plain file found in an encrypted directory
+  bool others = false;  // there are plain files in unencrypted directories
   bool hidden = false;  // the user may not list all directories
 };
 

@@ -9,8 +9,8 @@
 
 namespace dogfs::nodes {
 
-// Before Client::rename(). kPrecondition: a plain file would enter another encrypted directory.
-// Gives a warning, or an empty text. Other obstacles of the move are left to rename().
+// Call before Client::rename(). kPrecondition: a plain file would enter another encrypted
+// directory. Gives a warning, or an empty text. Other checks of the move are left to rename().
 Task<Result<std::string>> check_plain_move(Client& client, std::string from, std::string to);
 
 // After a rename: a warning if it brought plain files into another encrypted directory.

@@ -82,7 +82,7 @@ class StoredFileWalk {
     return {};
   }
 
-  // Gives the names of the directories.
+  // Visits the files of one listing page, and returns the names of its subdirectories.
   Task<Result<std::vector<std::string>>> visit_page(std::string path,
                                                     metadata::Attributes directory,
                                                     std::vector<metadata::ListEntry> entries) {
@@ -155,8 +155,8 @@ Task<Result<metadata::Layout>> layout_of_blocks(Client& client, StoredFile file)
 
 }  // namespace
 
-// It is usually near. But the key of an object may imply hundreds of missing directories, so the
-// rest of the path is bisected.
+// The first existing ancestor is usually near. But the key of an object may imply hundreds of
+// missing directories, so the rest of the path is bisected.
 Task<Result<metadata::Attributes>> directory_above(Client& client, std::string path) {
   constexpr size_t kTriedInOrder = 4;
   std::vector<std::string> above{directory_of(path)};

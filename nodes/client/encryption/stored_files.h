@@ -19,13 +19,13 @@ struct StoredFile {
   uint64_t changes = 0;
   uint64_t length = 0;
   bool appending = false;
-  bool locked = false;  // of a noncurrent version only look_again() tells it
+  bool locked = false;  // for a noncurrent version, set only by look_again()
   std::optional<metadata::FileEncryption> encryption;
-  std::string directory_key;  // of new files in its directory; empty: no encryption
-  metadata::Layout layout;    // as far as it is known to differ from that of its directory
+  std::string directory_key;  // its directory's key for new files; empty: no encryption
+  metadata::Layout layout;    // only the known differences from its directory's layout
   // A link or a special file: it has no bytes to encrypt. Not known of a noncurrent version.
   bool special = false;
-  bool linked = false;  // it has several names
+  bool linked = false;  // the file has several hard links
 
   bool has_plain_bytes() const { return !encryption && !special && (length > 0 || appending); }
 };
@@ -35,13 +35,13 @@ Task<Result<metadata::Attributes>> directory_above(Client& client, std::string p
 
 Result<StoredFile> stored_version(const std::string& bucket,
                                   const metadata::ObjectVersion& version);
-// The file that has the same name by now, if there is one.
+// Looks the file's name up again. Returns nothing if no file has that name now.
 Task<Result<std::optional<StoredFile>>> look_again(Client& client, StoredFile file);
 
 struct StoredFileVisitor {
   // An error ends the walk.
   std::function<Task<Result<void>>(std::vector<StoredFile>)> files;
-  // Hears of a directory that renames have buried deeper than a path reaches.
+  // Called for a directory that renames have nested too deeply for any valid path.
   std::function<void(const std::string& path, const Error&)> buried;
 };
 // `path` is a directory or a file. The trash, the users and multipart uploads are not entered from

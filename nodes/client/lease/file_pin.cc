@@ -18,7 +18,7 @@ Task<> until_closed(std::shared_ptr<Event> closed) { co_await closed->wait(); }
 Task<Result<void>> FilePin::take(Duration limit) {
   Session limited = session_.with_limit(limit);
   auto pinned = co_await limited.execute_for<metadata::UploadStarted>(request_);
-  // A pin of unknown outcome expires.
+  // If the request's outcome is unknown, report a failure: a stray pin expires by itself.
   if (!pinned && pinned.error().is(Code::kUnknown)) pinned.error().code = Code::kUnavailable;
   if (!pinned) co_return fail(pinned.error().in("cannot pin the file"));
   lease_.emplace(parts_, pinned->value.file, pinned->value.epoch);

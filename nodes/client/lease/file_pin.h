@@ -1,7 +1,7 @@
 #pragma once
 // FilePin: a lease that keeps a file readable while it is read, even if it is replaced
-// (core/namespace/rules/tree/pins.h). It is best effort: without it a reader still has the grace of
-// garbage. Owned by one get, or by the task that pins an open file.
+// (core/namespace/rules/tree/pins.h). It is best effort: without it a reader still has the grace
+// period of garbage collection. Owned by one get, or by the task that pins an open file.
 
 #include <memory>
 #include <optional>
@@ -20,7 +20,7 @@ class FilePin {
 
   // kNotFound: the file is gone; kUnsupported: the cluster version is too low; kUnavailable.
   Task<Result<void>> take(Duration limit);
-  // Only kNotFound: other refusals leave it without a pin.
+  // Like take(), but fails only with kNotFound. After other errors the file stays unpinned.
   Task<Result<void>> try_to_take();
   // Takes a pin that is missing, unless the read is short, and replaces a pin that may have
   // expired. Ends when the file is gone, or by cancellation.

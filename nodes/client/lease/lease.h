@@ -17,7 +17,7 @@ namespace dogfs::nodes {
 struct LeaseParts {
   Env& env;
   const Session& session;      // a lease makes its own view, and leaves last_position() alone
-  Nursery* const& background;  // of Client::run(); null while that does not run
+  Nursery* const& background;  // owned by Client::run(); null while that is not running
 };
 
 class Lease {
@@ -40,7 +40,7 @@ class Lease {
   // Renews the lease in the background until it ends. A short lease pays for a timer, and for no
   // task. Call it once; `on_failure` hears of each renewal that the cluster did not confirm.
   void keep(std::function<void()> on_failure = {});
-  // An entry has ended the lease and taken its blocks, or may have.
+  // Call when a log entry has, or may have, ended the lease and taken over its blocks.
   void hand_over();
   // Ends the lease, and waits a short time for the cluster. Does nothing once the lease has ended.
   Task<> abandon();

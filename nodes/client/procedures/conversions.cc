@@ -16,7 +16,7 @@ namespace {
 struct ConversionPlanner {
   nodes::Client& client;
   placement::Policy policy;
-  uint32_t level = 0;  // of the tree's top, as in LayoutLevels
+  uint32_t level = 0;  // the depth of the tree's top, as in LayoutLevels
   ConversionPlan plan = {};
 
   Task<Result<void>> add_page(std::vector<nodes::StoredFile> files) {

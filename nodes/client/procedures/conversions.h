@@ -13,13 +13,13 @@ namespace dogfs::procedures {
 
 // An estimate. Each copy of a file counts, and the trash and snapshots do not.
 struct ConversionPlan {
-  uint64_t files = 0;  // with noncurrent versions
+  uint64_t files = 0;  // includes noncurrent versions
   uint64_t bytes = 0;
   uint64_t weakened_files = 0;
   uint64_t raw_bytes_before = 0;
   uint64_t raw_bytes_after = 0;
 };
-// As if the directory had `policy`. It walks the tree, and changes nothing.
+// Estimates a conversion of the directory to `policy`. Walks the tree and changes nothing.
 Task<Result<ConversionPlan>> plan_conversion(nodes::Client& client, std::string path,
                                              placement::Policy policy);
 
@@ -27,7 +27,7 @@ Task<Result<ConversionPlan>> plan_conversion(nodes::Client& client, std::string 
 Task<Result<void>> convert_tree(nodes::Client& client, std::string path,
                                 std::optional<uint64_t> bytes_per_second = {});
 
-// Of all groups together.
+// Lists the storage policy conversions of all metadata groups.
 Task<Result<metadata::ConversionListing>> list_conversions(nodes::Client& client);
 
 }  // namespace dogfs::procedures

@@ -31,7 +31,7 @@ class RemoteWalk {
   Result<void> outcome() const { return failure_ ? fail(*failure_) : Result<void>(); }
 
  private:
-  // Until no directory is left, nor any being listed that may have others.
+  // Lists directories until none is queued, and no running listing can add more.
   Task<> list_some() {
     for (;;) {
       while (waiting_.empty() && busy_ > 0 && !failure_) co_await changed_.wait();
@@ -61,7 +61,7 @@ class RemoteWalk {
     co_return Result<void>();
   }
 
-  // How long a file is that is being appended to, no listing knows, but a stat does.
+  // A listing lacks the length of a file that is being appended to, so stat the file.
   Task<> measure(std::string path, metadata::Attributes& attributes) {
     auto found = co_await client_.stat(path);
     if (!found || found->attributes.id != attributes.id) co_return;

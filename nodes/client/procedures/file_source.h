@@ -13,7 +13,7 @@ namespace dogfs::procedures {
 class FileSource : public nodes::ByteSource {
  public:
   virtual const std::string& path() const = 0;
-  // When the file was opened. Absent for a stream, which supports none of the functions below.
+  // The file's size at open. Absent for a stream, which supports none of the functions below.
   virtual std::optional<uint64_t> size() const = 0;
   virtual Result<void> seek(uint64_t offset) = 0;
   // Identifies the file and its content when it was opened, such as by inode, size and times.

@@ -1,7 +1,7 @@
 #pragma once
 // Checks that files and their noncurrent versions have all their shards, and that chunk servers
-// store what the metadata say. Files that are removed meanwhile are skipped.
-// Tree snapshots are walked only if the servers' inventories leave a doubt, or all bytes are read.
+// store what the metadata say. Files that are removed meanwhile are skipped. Tree snapshots are
+// walked only if the servers' inventories are inconclusive, or all bytes are read.
 
 #include <cstdint>
 #include <functional>
@@ -17,7 +17,7 @@
 namespace dogfs::procedures {
 
 struct WrongInventory {
-  std::string name;  // of the server
+  std::string name;  // the server's name
   uint64_t missing = 0;
   uint64_t unknown = 0;  // shards that no file needs
 };
@@ -27,7 +27,7 @@ struct IncompleteBlock {
   std::string name;               // the path, and the version if there is one
   const nodes::BlockShards& block;
   bool readable = false;
-  bool lost = false;          // even if the unresponsive servers return
+  bool lost = false;          // unreadable even if the unresponsive servers return
   std::string snapshot = {};  // the name of the tree snapshot that has the file; empty: the present
 };
 
@@ -37,7 +37,7 @@ struct FsckRequest {
   bool deep = false;        // read and verify every byte
   std::function<void(const WrongInventory&)> on_server = [](const WrongInventory&) {};
   std::function<void(const IncompleteBlock&)> on_block = [](const IncompleteBlock&) {};
-  // Hears of each file whose blocks are weaker than its directory. That is no damage.
+  // Called for each file with a weaker storage policy than its directory. That is not damage.
   std::function<void(const NoncurrentVersion&, const nodes::StoredPolicy&)> on_weak =
       [](const NoncurrentVersion&, const nodes::StoredPolicy&) {};
 };

@@ -13,7 +13,7 @@ namespace dogfs::nodes {
 
 class Client;
 
-// The blocks have limits::kBlockBytesMin each. Errors as of a put.
+// The blocks have limits::kBlockBytesMin each. Errors as for a put.
 Task<Result<void>> put_hollow_file(Client& client, std::string path, uint64_t blocks);
 
 }  // namespace dogfs::nodes

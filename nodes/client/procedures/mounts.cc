@@ -13,7 +13,7 @@
 namespace dogfs::procedures {
 namespace {
 
-// Gives the first slot of the next group.
+// Lists the leases of one metadata group, and returns the first slot of the next group.
 Task<Result<uint32_t>> survey_group_leases(nodes::Session& session, uint32_t slot,
                                            LeaseSurvey& survey) {
   for (metadata::LeasesQuery query{.first_slot = slot};;) {
@@ -72,7 +72,7 @@ Task<Result<uint64_t>> evict_mount(nodes::Client& client, ClientId mount) {
     co_return fail(Code::kNotFound, "there is no mount {}; see: dogfs admin mounts", mount.value);
   for (const uint32_t slot : before.groups)
     CO_TRY_VOID(co_await session.execute(metadata::EvictMount{mount, slot}));
-  // The mount may have taken more claims until now.
+  // List again: the mount may have taken more leases before the eviction took effect.
   CO_TRY(after, co_await survey_leases(client));
   uint64_t locks = 0;
   for (const metadata::ListedLease& lease : after.leases) {

@@ -12,7 +12,7 @@
 namespace dogfs::procedures {
 
 struct LeaseSurvey {
-  // A mount that has claims but has not announced itself, as those of older releases, has an empty
+  // A mount that has leases but has not announced itself, as those of older releases, has an empty
   // description.
   std::vector<metadata::ListedMount> mounts;
   std::vector<metadata::ListedLease> leases;
@@ -23,11 +23,11 @@ struct LeaseSurvey {
 // Fails only if the root group does not answer.
 Task<Result<LeaseSurvey>> survey_leases(nodes::Client& client);
 
-// kInvalid.
+// Returns kInvalid if the text is not a mount id.
 Result<ClientId> parse_mount_id(std::string_view text);
 
-// Makes the cluster refuse the mount's changes, and then ends its claims. Gives the number of locks
-// that have ended. It is safe to interrupt and to repeat: an evicted mount cannot renew its claims.
+// Makes the cluster refuse the mount's changes, and then ends its leases. Gives the number of locks
+// that have ended. It is safe to interrupt and to repeat: an evicted mount cannot renew its leases.
 // kNotFound: no such mount is listed.
 Task<Result<uint64_t>> evict_mount(nodes::Client& client, ClientId mount);
 

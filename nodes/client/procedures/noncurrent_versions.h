@@ -11,13 +11,13 @@
 namespace dogfs::procedures {
 
 struct NoncurrentVersion {
-  std::string path;  // of its key
+  std::string path;  // the path of the version's object key
   std::string id = {};
   metadata::FileHandle file = {};
 };
 using TakeVersions = std::function<Task<Result<void>>(std::vector<NoncurrentVersion>)>;
 
-// Gives them page by page, without delete markers. For a file, those of its key.
+// Passes the versions to `take` page by page, without delete markers. `path` may name one file.
 Task<Result<void>> for_each_noncurrent_version(nodes::Client& client, std::string path,
                                                bool directory, TakeVersions take);
 

@@ -1,7 +1,7 @@
 #pragma once
-// How what has come of a file, or was stored of it, is named beside it until it is whole:
-// ".NAME.VERSION.dogfs-part". A version has no dot, so that nobody takes the part of "a.b" for one
-// of "a". A name that leaves no room for the rest is told by its digest.
+// The name of a partly transferred file, kept beside its target until it is complete:
+// ".NAME.VERSION.dogfs-part". VERSION has no dot, so a part of "a.b" cannot be mistaken for a part
+// of "a". A NAME that is too long is replaced by its digest.
 
 #include <string>
 #include <string_view>
@@ -13,8 +13,8 @@ namespace dogfs::procedures {
 
 inline constexpr std::string_view kPartSuffix = ".dogfs-part";
 inline constexpr size_t kPartDigestDigits = 32;
-inline constexpr size_t kPartRestBytesMax = 64;  // dots, version, suffix and what follows it
-// A get that cannot be continued writes to this name and the letters that mkostemp draws.
+inline constexpr size_t kPartRestBytesMax = 64;  // the longest text around NAME in a part name
+// A get that is not resumable writes to this name plus the random letters of mkostemp.
 inline constexpr std::string_view kTemporaryPrefix = ".dogfs-get.";
 inline constexpr size_t kTemporaryLetters = 6;
 
@@ -28,7 +28,7 @@ inline std::string part_begin(std::string_view name) {
   return "." + (fits ? std::string(name) : part_digest(name)) + ".";
 }
 
-// What stands for the version in the name of a local part of that file; empty: it is none.
+// Extracts VERSION from a local part name with prefix `begin`; empty if `part` is no such name.
 inline std::string_view part_version(std::string_view begin, std::string_view part) {
   if (!part.starts_with(begin) || !part.ends_with(kPartSuffix)) return {};
   part.remove_prefix(begin.size());
@@ -37,15 +37,15 @@ inline std::string_view part_version(std::string_view begin, std::string_view pa
   return part.find('.') == std::string_view::npos ? part : std::string_view();
 }
 
-// What programs leave beside files that they have not all of yet; no tree is copied with it.
-// Behind the suffix may stand the offset of a piece, or the mark of a record or a replaced entry.
+// Whether this is a temporary file of an unfinished transfer, which tree copies skip. The suffix
+// may be followed by a piece's offset, ".durable" (a progress record) or ".old" (a replaced entry).
 inline bool is_left_over(std::string_view name) {
   if (name.starts_with(kTemporaryPrefix) &&
       name.size() == kTemporaryPrefix.size() + kTemporaryLetters)
     return true;
   const size_t suffix = name.rfind(kPartSuffix);
   if (!name.starts_with('.') || suffix == name.npos) return false;
-  if (name.substr(0, suffix).find('.', 1) == name.npos) return false;  // no version
+  if (name.substr(0, suffix).find('.', 1) == name.npos) return false;  // VERSION is missing
   const std::string_view rest = name.substr(suffix + kPartSuffix.size());
   return rest.empty() || rest == ".durable" || rest == ".old" ||
          (rest.size() > 1 && rest[0] == '.' &&

@@ -23,7 +23,7 @@ inline std::string parent_path(std::string_view path) {
   return std::string(slash == 0 || slash == path.npos ? "/" : path.substr(0, slash));
 }
 
-// `path` is below that directory.
+// Whether `path` is strictly below `directory`.
 inline bool is_below(std::string_view path, std::string_view directory) {
   return path.size() > directory.size() && path.starts_with(directory) &&
          path[directory.size()] == '/';

@@ -16,8 +16,9 @@ namespace {
 
 using metadata::ListEntry;
 
-// Of a part of a removed directory: those above it are made like their twins in the trash. Those
-// of an S3 object are only implied, as they were. `made` gets the twins, the highest first.
+// When part of a removed directory is restored, its parents are recreated like their originals in
+// the trash. The parents of an S3 object stay implied. `made` gets the new directories, topmost
+// first.
 Task<Result<void>> make_parents(nodes::Client& client, Return what,
                                 std::vector<std::string>& made) {
   const Return above{.from = parent_path(what.from), .to = parent_path(what.to)};
@@ -114,7 +115,7 @@ Task<Result<void>> restore(nodes::Client& client, Return what, RestoreOptions op
   else if (parent_path(what.to) != "/")
     done = co_await make_directory_like(client, parent_path(what.to), {});
   if (done) done = co_await move_or_merge(client, std::move(what), options);
-  // Empty twins would be in the way of the removed directory itself.
+  // After a failure remove the new parents, which would block a restore of the whole directory.
   for (; !done && !made.empty(); made.pop_back())
     std::ignore = co_await client.remove(made.back(), false, true);
   co_return done;

@@ -1,6 +1,7 @@
 #pragma once
 // Restores entries of the trash, and single files and directories inside them. A restore never
-// replaces a file. It may be cut anywhere: each file is then either in the trash or restored.
+// replaces a file. It may be interrupted anywhere: each file is then either in the trash or
+// restored.
 
 #include <functional>
 #include <optional>
@@ -13,7 +14,7 @@
 namespace dogfs::procedures {
 
 struct Return {
-  std::string from;  // in the trash
+  std::string from;  // the path in the trash
   std::string to;
 };
 
@@ -22,7 +23,7 @@ Task<Result<std::vector<metadata::ListEntry>>> removed_entries(nodes::Client& cl
 
 // Where `entry` would hold `path`, which is an original path or a path in the trash.
 std::optional<Return> way_back(const metadata::ListEntry& entry, std::string_view path);
-// Absent: nothing has this path.
+// Returns the attributes at `path`, or nothing if the path does not exist.
 Task<Result<std::optional<metadata::Attributes>>> look_in_trash(nodes::Client& client,
                                                                 std::string path);
 
@@ -37,7 +38,7 @@ struct RestoreOptions {
   bool merge = false;
   // Replaces move_back(), for an interface that authorises or reports each step.
   std::function<Task<Result<void>>(Return)> move = {};
-  // A merge goes on after a failure. It returns its last failure, and gives the others to this.
+  // A merge continues after failures. It returns the last error, and passes earlier errors here.
   std::function<void(const Error&)> on_failure = [](const Error&) {};
 };
 

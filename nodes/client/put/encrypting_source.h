@@ -14,7 +14,7 @@ Task<Buffer> encrypt_whole(Env& env, encryption::DataKey key, Buffer plain);
 
 class EncryptingSource final : public ByteSource {
  public:
-  // `head`: the first bytes, which were read from `plain` already. Null: they are all.
+  // `head` holds the bytes already read from `plain`. `plain` is null if `head` is everything.
   EncryptingSource(Env& env, encryption::DataKey key, Buffer head, ByteSource* plain);
 
   Task<Result<Buffer>> read(size_t max) override;
@@ -24,7 +24,7 @@ class EncryptingSource final : public ByteSource {
 
   Env& env_;
   const encryption::DataKey key_;
-  ByteSource* source_;  // null once it has ended
+  ByteSource* source_;  // null once the source has ended
   PieceQueue plain_;
   uint64_t next_frame_ = 0;
   Buffer stored_;  // encrypted, and not yet read

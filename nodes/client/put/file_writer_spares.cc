@@ -23,7 +23,7 @@ Task<std::vector<uint32_t>> FileWriter::move_late_shards(BlockId id, std::vector
                                                          bool needed) {
   const auto block =
       std::ranges::find(blocks_, id, [](const Block& each) { return each.writer->placed().block; });
-  // The spares are written from the kept bytes.
+  // Spare servers are written from memory, so the block's bytes must have been kept.
   if (block == blocks_.end() || !block->kept ||
       (!block->ended && block->writer->placed().length > write_memory()))
     co_return std::vector<uint32_t>();
@@ -46,8 +46,8 @@ Task<std::vector<uint32_t>> FileWriter::move_late_shards(BlockId id, std::vector
   co_return moved;
 }
 
-// For the oldest block. If its spares fail or are late, too, it is committed without them, and
-// repaired. kUnavailable: too few shards are left for that.
+// Writes the oldest block's late shards. If the spare servers fail or are late, too, it is
+// committed without them, and repaired. kUnavailable: too few shards are left for that.
 Task<Result<void>> FileWriter::write_to_spares(Nursery& children,
                                                metadata::CommittedBlock& settled) {
   Block& block = blocks_.front();

@@ -73,7 +73,7 @@ Task<Result<void>> PendingPut::begin_storing(PutTarget& target) {
   co_return Result<void>();
 }
 
-// What is appended in vain stays; an upload is refused before, or leaves nothing.
+// Checks the conditions first: unlike an upload, a refused put leaves dead bytes in the pack.
 Task<> PendingPut::pack(PutTarget& target) {
   if (co_await is_in_vain(target)) co_return bytes_.upload_instead();
   auto packed = co_await parts_.packer.store(parts_.session, path_, options_.policy,
@@ -85,7 +85,7 @@ Task<> PendingPut::pack(PutTarget& target) {
   packed_ = *std::move(packed);
 }
 
-// As far as can be seen: another file is there than the condition wants.
+// Whether the put's condition on the existing file is already known to fail.
 Task<bool> PendingPut::is_in_vain(PutTarget& target) {
   if (target.in_place || (target.overwrite && !target.version)) co_return false;
   const auto found =

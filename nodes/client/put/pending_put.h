@@ -33,12 +33,12 @@ class PendingPut {
   // Ends the put, and waits a short time for the cluster to release the blocks of its upload.
   Task<> abandon();
 
-  // If the bytes lie in a pack, and PutPacked may have failed with this error because of the pack:
-  // true, and the next call uploads the bytes.
+  // Returns true if the bytes are in a pack, and the pack may have caused this PutPacked error. The
+  // next call then uploads the bytes instead.
   bool leave_pack_after(const Error& error);
 
  private:
-  // Absent: the bytes are to be stored in another way, and published then.
+  // An empty result means that the bytes must be stored in another way before they are published.
   using Attempt = Task<Result<std::optional<PutResult>>>;
 
   void begin_call();
@@ -57,7 +57,7 @@ class PendingPut {
   Task<Result<PutResult>> make_file(Operation operation, Publication& publication);
   PutResult small_result(PutResult made) const;
 
-  // In pending_put_keys.cc.
+  // The key functions are defined in pending_put_keys.cc.
   bool names_key() const;
   Task<Result<void>> choose_key(PutTarget& target, bool ask);
   Task<Result<bool>> must_encrypt_after_all(PutTarget& target, Error refused);
@@ -66,7 +66,7 @@ class PendingPut {
   const std::string path_;
   StoreOptions options_;
   StagedBytes bytes_;
-  std::optional<encryption::DataKey> key_;  // of an encrypted put
+  std::optional<encryption::DataKey> key_;  // set if the put is encrypted
   std::string key_name_;
   std::optional<PackedBytes> packed_;
   std::optional<StagedBytes::Uploaded> uploaded_;

@@ -18,7 +18,7 @@ bool is_refused_object(const PutResult& result) {
 
 }  // namespace
 
-// Each pass but the last adds a key or takes a later Way, so there are at most four.
+// Each pass but the last adds a key or falls back to the next method, so there are at most four.
 Task<Result<PutResult>> PendingPut::publish(Publication publication) {
   begin_call();
   std::optional<PutResult> result;
@@ -40,7 +40,7 @@ PendingPut::Attempt PendingPut::publish_stage(Publication& publication) {
   return bytes_.way() == Way::kPack ? publish_packed(publication) : publish_upload(publication);
 }
 
-// Performs what makes the file; in a cluster that cannot keep its time of modification, without.
+// Executes the operation that creates the file. Drops the mtime if the cluster cannot store it.
 template <class Operation>
 Task<Result<PutResult>> PendingPut::make_file(Operation operation, Publication& publication) {
   const PutTarget& target = publication.target;
@@ -111,7 +111,7 @@ bool PendingPut::leave_pack_after(const Error& error) {
   const bool refused_here = error.is(Code::kUnavailable) || error.is(Code::kNotFound) ||
                             error.is(Code::kUnsupported) ||
                             (error.is(Code::kDenied) && !packed_->receipt.empty());
-  // An upload needs the same group.
+  // Falling back to an upload cannot help if the metadata group is unavailable.
   if (!refused_here || lacks_group(error)) return false;
   parts_.packer.forget(path_);
   bytes_.upload_instead();

@@ -13,7 +13,7 @@
 namespace dogfs::nodes {
 
 enum class RingChange : uint8_t { kCreate, kRotate, kRewrap };
-// Errors as of Client::create_key(), rotate_key() and rewrap_keys().
+// Errors as for Client::create_key(), rotate_key() and rewrap_keys().
 Task<Result<Changed>> change_key_ring(Session& session, RingChange change, std::string name);
 
 class PutKeys {

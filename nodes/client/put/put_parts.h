@@ -26,7 +26,7 @@ struct PutParts {
   const ClientOptions& options;
   uint64_t& copied_bytes;  // counts bytes that are copied on their way
   PutKeys& keys;
-  Nursery* const& background;  // of Client::run(); null while that does not run
+  Nursery* const& background;  // owned by Client::run(); null while that is not running
 
   LeaseParts leases() const { return {env, session, background}; }
 };

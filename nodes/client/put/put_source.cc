@@ -4,8 +4,8 @@
 
 namespace dogfs::nodes {
 
-// Surely nothing is to be seen of the put, whatever became of the step that failed. An error of the
-// source is the caller's own, and keeps its code, but for one that would leave the put in doubt.
+// Nothing was published, whatever became of the failed step, so the result is never kUnknown.
+// Otherwise an error of the caller's source keeps its code.
 Error PutSource::refusal(const Error& error) const {
   const bool lost = error.is(Code::kUnknown) || (error.is(Code::kNotFound) && !source_failed_);
   return error.in("nothing was stored").as(lost ? Code::kUnavailable : error.code);

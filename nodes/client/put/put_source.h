@@ -17,18 +17,18 @@ class PutSource {
   PutSource(const PutSource&) = delete;
   PutSource& operator=(const PutSource&) = delete;
 
-  // All of the source, when it ends within the limit. Otherwise what was read of it is carried
-  // over.
+  // Returns the whole source if it ends within `limit`. Otherwise returns nothing, and keeps the
+  // bytes read for the next batch.
   Task<Result<std::optional<Buffer>>> read_small(size_t limit);
   // At least `batch_bytes`, unless the source ends; empty at its end.
   Task<Result<Buffer>> read_batch(size_t batch_bytes);
   // The next batch begins with these bytes.
   void carry(Buffer bytes) { carried_ = std::move(bytes); }
 
-  // Before the first batch: the batches are encrypted, the carried bytes included.
+  // Encrypts all batches, including bytes that were already read. Call it before the first batch.
   void encrypt(encryption::DataKey key);
   bool is_encrypted() const { return encrypting_.has_value(); }
-  // How many of the caller's bytes lie in the first `stored_bytes` of the batches.
+  // How many of the caller's bytes are in the first `stored_bytes` of the batches.
   uint64_t plain_bytes(uint64_t stored_bytes) const;
 
   // The answer to a put that failed before anything was published.
@@ -41,10 +41,10 @@ class PutSource {
   Env& env_;
   uint64_t& copied_bytes_;
   ByteSource* source_;
-  std::optional<EncryptingSource> encrypting_;  // then it is the source
-  std::optional<Buffer> carried_;               // read, and more than the block before could take
+  std::optional<EncryptingSource> encrypting_;  // if set, source_ points to it
+  std::optional<Buffer> carried_;               // bytes read that did not fit in the previous block
   bool read_whole_ = false;                     // the source ended within the limit for small files
-  bool source_failed_ = false;                  // which ends the put
+  bool source_failed_ = false;                  // a read of the source failed, which ends the put
 };
 
 }  // namespace dogfs::nodes

@@ -5,7 +5,7 @@
 
 namespace dogfs::nodes {
 
-// Whoever says how a file is to be laid out gets it so.
+// A put that sets its own block or cell size is never packed.
 bool StagedBytes::may_pack() const {
   return options_.pack && options_.block_bytes == 0 && options_.cell_bytes == 0;
 }

@@ -1,8 +1,8 @@
 #pragma once
-// StagedBytes: the bytes of one put, or of one write of a mount, on their way to where nobody sees
-// them yet. It alone chooses between the log entry, a pack and an upload, encrypts the bytes, and
-// writes the blocks. The owner knows the target: it supplies the key, the pack and the upload, and
-// then publishes the bytes. One thread; one call at a time, in the order of their declarations.
+// StagedBytes: the bytes of one put, or of one write of a mount, until they are published. It alone
+// chooses between the log entry, a pack and an upload, encrypts the bytes, and writes the blocks.
+// The owner knows the target: it supplies the key, the pack and the upload, and then publishes the
+// bytes. One thread; one call at a time, in the order of their declarations.
 
 #include <memory>
 #include <optional>
@@ -12,12 +12,12 @@
 
 namespace dogfs::nodes {
 
-// In the order in which a writer falls back on them.
+// How the bytes are stored, in the order in which a writer tries the methods.
 enum class Way : uint8_t { kInline, kPack, kUpload };
 
 class StagedBytes {
  public:
-  // All three outlive it. `options.pack` may be cleared until choose_way().
+  // The arguments must outlive this object. `options.pack` may be cleared until choose_way().
   StagedBytes(const PutParts& parts, ByteSource& source, const StoreOptions& options)
       : parts_(parts), source_(parts, source), options_(options) {}
 
@@ -27,12 +27,12 @@ class StagedBytes {
   // The plain bytes, if they were read whole.
   const std::optional<Buffer>& small() const { return small_; }
 
-  // May be repeated with a key, after plain inline bytes were refused.
+  // Picks inline, pack or upload. May be repeated with a key if plain inline bytes were refused.
   Task<> choose_way(std::optional<encryption::DataKey> key);
   Way way() const { return way_; }
   // The bytes for the log entry or the pack, encrypted if there is a key.
   const Buffer& stored() const { return stored_; }
-  // The entry or the pack does not take the bytes.
+  // Falls back to an upload, after the log entry or the pack refused the bytes.
   void upload_instead() { way_ = Way::kUpload; }
 
   // Writes and commits all blocks. The lease is kept until the caller ends it; after an error it is

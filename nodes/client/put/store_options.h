@@ -30,8 +30,8 @@ struct PutTarget {
   bool overwrite = true;
   std::optional<metadata::FileVersion> version = {};
   std::optional<metadata::Keep> keep = {};
-  // An object or a part. Its conditions count instead of those above, and the put's path only says
-  // where the layout is looked for.
+  // The S3 object or part to write. Its conditions replace those above, and the put's path only
+  // selects the layout.
   std::optional<metadata::ObjectWrite> object = {};
   bool in_place = false;  // the bytes replace those of a file, as in Client::rewrite()
 };

@@ -4,7 +4,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kReadersKeptMax = 512;
-// Then a shard that failed gets another chance.
+// Readers expire after this time, so that a failed shard is tried again.
 constexpr Duration kReaderKeptFor = 5s;
 
 }  // namespace

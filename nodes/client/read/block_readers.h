@@ -1,6 +1,6 @@
 #pragma once
-// BlockReaders: the readers of the blocks that a client has read lately, by block and generation.
-// A reader knows the places of the shards and which of them failed, so that not every read meets
+// BlockReaders: the readers of the blocks that a client has read lately, by block and generation. A
+// reader knows the locations of the shards and which of them failed, so that not every read meets
 // the same failure. Owned by the Client; one thread.
 
 #include <list>
@@ -16,7 +16,7 @@ class BlockReaders {
  public:
   explicit BlockReaders(const BlockReader::Parts& parts) : parts_(parts) {}
 
-  // A reader for exactly these places. Errors of BlockReader::create().
+  // Returns a reader for exactly these shard locations. Errors of BlockReader::create().
   Result<std::shared_ptr<BlockReader>> of(const metadata::LocatedBlock& block);
 
  private:
@@ -29,7 +29,7 @@ class BlockReaders {
 
   const BlockReader::Parts parts_;
   std::map<Name, Known> known_;
-  std::list<Name> order_;  // the last used at the end
+  std::list<Name> order_;  // LRU order, most recent last
 };
 
 }  // namespace dogfs::nodes

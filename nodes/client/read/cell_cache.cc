@@ -10,14 +10,14 @@
 namespace dogfs::nodes {
 namespace {
 
-// A longer range is bound by the network, and would push out many short ones.
+// The longest range cached for repeats. Longer reads are network-bound, and evict many short ones.
 constexpr uint64_t kRepeatedBytesMax = limits::kMiB;
 constexpr uint64_t kStretchOverheadBytes = 512;
-// Bytes that were fetched ahead wait so long for their reader before others may take their room.
-// So too many streams lose their readahead, and do not fetch everything twice.
+// Prefetched bytes are safe from eviction for this long. So with too many streams, some lose their
+// readahead, instead of all fetching everything twice.
 constexpr Duration kAheadKeptFor = 1s;
-// A guess that takes longer on an idle link is in trouble, and its failure would come on top of the
-// read's own limit.
+// A read waits this long for a speculative fetch on an idle link. A slower fetch is probably
+// failing, and its timeout would add to the read's own.
 constexpr Duration kGuessAwaitedFor = waits::kHedge;
 
 bool same_block(const CellCache::Key& a, const CellCache::Key& b) {
@@ -26,7 +26,7 @@ bool same_block(const CellCache::Key& a, const CellCache::Key& b) {
 
 }  // namespace
 
-// Ends the wait for a stretch, also if its task is cancelled or never runs.
+// Wakes the readers that wait for a range, even if its fetch is cancelled or never runs.
 class CellCache::Fetching {
  public:
   explicit Fetching(std::shared_ptr<Stretch> stretch) : stretch_(std::move(stretch)) {}
@@ -63,7 +63,7 @@ Task<Result<BlockBytes>> CellCache::read(Wanted wanted) {
   CO_TRY(rest, co_await wanted.reader->read(wanted.range, wanted.trace));
   if (out.pieces.empty() && is_repeated(wanted.key, wanted.range.length)) {
     if (const auto kept = insert(wanted.key, wanted.range.length)) {
-      // A piece may be a slice of a larger frame.
+      // Copy, because a piece may be a slice that keeps a larger network frame alive.
       for (const Buffer& piece : rest.pieces)
         kept->bytes.pieces.push_back(Buffer::copy(piece.view()));
       kept->done.set();
@@ -128,7 +128,7 @@ std::optional<Task<>> CellCache::guess(Wanted wanted) {
   return task;
 }
 
-// After an error the read that wants the bytes tries for itself.
+// A failed prefetch is ignored: the read that needs the bytes fetches them itself.
 Task<> CellCache::fetch(Fetching fetching, Wanted wanted) {
   if (auto bytes = co_await wanted.reader->read(wanted.range, wanted.trace))
     fetching.end(*std::move(bytes));
@@ -151,7 +151,7 @@ bool CellCache::is_repeated(const Key& key, uint64_t length) {
   return std::exchange(seen_[hash % seen_.size()], mark) == mark;
 }
 
-// Null: there is no room, or some of these bytes are kept for a stream.
+// Returns null if the cache is full, or some of these bytes are reserved for a stream.
 std::shared_ptr<CellCache::Stretch> CellCache::insert(const Key& key, uint64_t length) {
   const auto may_go = [&](const Stretch& stretch) {
     return stretch.done.is_set() &&
@@ -178,7 +178,7 @@ std::shared_ptr<CellCache::Stretch> CellCache::insert(const Key& key, uint64_t l
   return order_.back();
 }
 
-// The caller shares the stretch, which may have been erased already.
+// The caller holds a reference to the range, which may have been erased already.
 void CellCache::erase(const Stretch& stretch) {
   const auto found = stretches_.find(stretch.key);
   if (found == stretches_.end() || found->second->get() != &stretch) return;

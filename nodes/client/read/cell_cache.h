@@ -1,7 +1,7 @@
 #pragma once
 // CellCache: bytes of blocks that were read ahead or guessed, or are asked for again and again.
 // They are kept by block, generation and offset, under which bytes never change, so nothing here is
-// ever stale. Holds at most the bytes that it is given, those under way included. Owned by the
+// ever stale. Holds at most the bytes that it is given, those in flight included. Owned by the
 // Client; one thread.
 
 #include <array>
@@ -30,7 +30,7 @@ class CellCache {
   struct Wanted {
     Key key;
     std::shared_ptr<BlockReader> reader;
-    ec::ByteRange range;  // of the reader's block
+    ec::ByteRange range;  // a range of the reader's block
     uint64_t trace = 0;
   };
 
@@ -38,12 +38,12 @@ class CellCache {
   CellCache(Env& env, uint64_t bytes_max, bool repeats, ReadCounts& counts)
       : env_(env), bytes_max_(bytes_max), repeats_(repeats), counts_(counts) {}
 
-  // As BlockReader::read(), which is asked for what is neither here nor under way.
+  // Serves cached and in-flight bytes, and gets the rest from BlockReader::read().
   Task<Result<BlockBytes>> read(Wanted wanted);
-  // The task that fetches these bytes for a later read; absent if there is no room for them.
+  // Returns a task that prefetches these bytes, or nothing if the cache has no space for them.
   std::optional<Task<>> fetch_ahead(Wanted wanted);
-  // The same for a read that is likely to come at once. Also absent if the bytes are here, or if
-  // that read would keep them as repeated.
+  // Like fetch_ahead(), for a read that is expected at once. Also returns nothing if the bytes are
+  // cached, or if that read would cache them as a repeated range.
   std::optional<Task<>> guess(Wanted wanted);
 
   struct Guesses {
@@ -57,10 +57,10 @@ class CellCache {
     Stretch(Env& env, Key first, uint64_t bytes) : key(first), length(bytes), done(env) {}
     const Key key;
     const uint64_t length;
-    BlockBytes bytes;  // without pieces once it is done: the fetch failed
+    BlockBytes bytes;  // has no pieces after `done` if the fetch failed
     std::optional<Instant> fetched_ahead;
     bool guessed = false;
-    std::shared_ptr<BlockReader> reader;  // while it is fetched
+    std::shared_ptr<BlockReader> reader;  // set while the fetch is in flight
     Event done;
   };
   using Order = std::list<std::shared_ptr<Stretch>>;
@@ -79,8 +79,8 @@ class CellCache {
   const bool repeats_;
   ReadCounts& counts_;
   Guesses guesses_;
-  Order order_;                               // the last used at the end
-  std::map<Key, Order::iterator> stretches_;  // no two overlap
+  Order order_;                               // LRU order, most recent last
+  std::map<Key, Order::iterator> stretches_;  // the cached ranges; no two overlap
   std::array<uint32_t, 4096> seen_{};         // hashes of ranges that were read once
 };
 

@@ -1,5 +1,5 @@
 #pragma once
-// FilePiece: a stretch of a file's plain bytes that is stored in one manner: as a hole, plain, or
+// FilePiece: a range of a file's plain bytes that is stored in one manner: as a hole, plain, or
 // under one key. A plain file that was put or appended to is one piece, an encrypted file has a
 // piece for each segment, and a file that was written in place has many. Plain values.
 
@@ -15,7 +15,7 @@
 
 namespace dogfs::nodes {
 
-// Its `file_offset` is a stored offset.
+// A located extent with the time of its lookup. `file_offset` counts stored bytes, not plain bytes.
 struct KnownExtent : metadata::LocatedBlock {
   Instant when;
   uint64_t in_block(uint64_t stored_offset) const {
@@ -34,7 +34,7 @@ struct FilePiece {
   Buffer head = {};
   std::vector<std::shared_ptr<const KnownExtent>> extents = {};
 
-  // Of an encrypted piece: its segment from this plain byte of the file on, without the key.
+  // For an encrypted piece: the slice of its segment from this plain file offset, without the key.
   metadata::SegmentSlice slice_at(uint64_t offset) const {
     return {.start = sealed->start + (offset - plain.offset), .written = sealed->written};
   }

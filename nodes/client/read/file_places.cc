@@ -11,7 +11,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr size_t kKnownExtentsMax = 16 * limits::kBlocksPerLocation;
-constexpr size_t kKnownPiecesMax = 4 * limits::kBlocksPerLocation;  // written in place
+constexpr size_t kKnownPiecesMax = 4 * limits::kBlocksPerLocation;  // for files written in place
 constexpr Duration kRefreshEvery = 5s;
 
 bool has_byte(const metadata::LocatedBlock& extent, uint64_t offset) {
@@ -44,8 +44,8 @@ Error changed_meanwhile(std::string_view how) {
 
 bool is_changed_meanwhile(const Error& error) { return error.is(Reason::kChangedMeanwhile); }
 
-// What is appended to the file belongs to it as far as it goes now. Of a file of many blocks the
-// first answer says nothing of the last one.
+// The opened version includes all appends so far. For a file of many blocks, the first answer does
+// not reach the last block.
 Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Session& session,
                                                            metadata::LocateQuery query,
                                                            std::optional<PlacesName> guessed_as) {
@@ -136,7 +136,7 @@ void FilePlaces::learn_pieces(metadata::FileLocation& location) {
   }
 }
 
-// It replaces the pieces that it overlaps. An impossible piece stays unknown.
+// The new piece replaces the pieces that it overlaps. An invalid piece is ignored.
 void FilePlaces::learn(FilePiece piece) {
   const ec::ByteRange range = piece.plain;
   if (range.end() <= range.offset ||
@@ -168,7 +168,7 @@ FilePlaces::Extent FilePlaces::known(uint64_t offset) const {
   return has_byte(*extent, offset) ? extent : nullptr;
 }
 
-// Always up to the same end: in old clusters the name of the bytes depends on it.
+// Always asks up to the same end, because in old clusters the content id depends on the range.
 Task<Result<metadata::FileLocation>> FilePlaces::ask(uint64_t offset) {
   return ask({.file = file_, .offset = offset, .length = end_ - offset});
 }
@@ -187,7 +187,7 @@ Task<Result<metadata::FileLocation>> FilePlaces::ask(metadata::LocateQuery query
   co_return fail(changed_meanwhile("removed or replaced"));
 }
 
-// The file may have been cut and have grown again.
+// The file may have been truncated and have grown again.
 Task<Result<void>> FilePlaces::find_extent(uint64_t stored_offset) {
   if (in_pieces_) co_return fail(Code::kCorrupt, "a piece of the file has too few blocks");
   CO_TRY(location, co_await ask(stored_offset));
@@ -229,15 +229,15 @@ Task<Result<bool>> FilePlaces::relocate_piece(Piece failed, uint64_t offset) {
   co_return has_moved();
 }
 
-// The bytes of a block never change, so the same block will do, whatever became of the file. Those
-// of a pack go to another block, which has them if the file's bytes are still the same.
+// The bytes of a block never change, so the same block will do, whatever became of the file. The
+// bytes of a pack may move to another block, which has them if the file's bytes are still the same.
 Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
   if (auto newer = known(offset); newer && !same_places(*newer, *failed)) co_return true;
   ++path_.counts.relocations;
   auto location = co_await ask(offset);
   if (!location && (gone_ || location.error().is(Code::kDenied)))
     co_return fail(std::move(location).error());
-  // Without the leader's word, shards that are not where they were may only have moved.
+  // Without an answer from the leader, missing shards may just have moved, so report no loss.
   if (!location)
     co_return fail(Code::kUnavailable, location.error(),
                    "block {} cannot be read where it was last, and {}", failed->block,
@@ -296,7 +296,7 @@ void FilePlaces::keep_only_near(uint64_t offset) {
   }
 }
 
-// The extents that are furthest from the offset `near` make room.
+// If too many extents are known, evicts those furthest from the offset `near`.
 void FilePlaces::learn(std::vector<metadata::LocatedBlock> blocks, uint64_t near) {
   const Instant now = path_.env.now();
   for (metadata::LocatedBlock& block : blocks) {

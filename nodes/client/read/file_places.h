@@ -1,7 +1,8 @@
 #pragma once
 // FilePlaces: one version of a file, and where its bytes are. It asks the metadata leader once, and
-// again only for blocks that it does not know, or whose places have failed. An answer counts only
-// for bytes that are still those of this version. Shared by the reads of an open file; one thread.
+// again only for blocks that it does not know, or whose locations have failed. An answer counts
+// only for bytes that are still those of this version. Shared by the reads of an open file; one
+// thread.
 
 #include <cstdint>
 #include <map>
@@ -23,36 +24,36 @@ class FilePlaces {
   using Extent = std::shared_ptr<const KnownExtent>;
   using Piece = std::shared_ptr<const FilePiece>;
 
-  // The file as it is now, for reads within the range of the query. Errors of a LocateQuery. The
-  // answer becomes the last places of the name `guessed_as`.
+  // Locates the file's current version, for reads within the query's range. Errors of a
+  // LocateQuery. The locations are remembered under `guessed_as`, for speculative reads.
   static Task<Result<std::shared_ptr<FilePlaces>>> open(ReadPath& path, Session& session,
                                                         metadata::LocateQuery query,
                                                         std::optional<PlacesName> guessed_as = {});
-  // From an answer that has the length of an open block; reads end before `end`.
+  // `location` must include the length of any open block. Reads must end before `end`.
   FilePlaces(ReadPath& path, const Session& session, metadata::FileLocation location, uint64_t end);
 
   metadata::FileHandle file() const { return file_; }
   const metadata::Opening& opening() const { return opening_; }
   uint64_t length() const { return length_; }  // stored bytes, unless it was written in place
   uint64_t plain_length() const { return plain_length_; }
-  // Without the name of its key.
+  // How the file is encrypted. The key name is not filled in.
   const std::optional<metadata::FileEncryption>& encryption() const { return encryption_; }
   LogIndex position() const { return position_; }
   // The first bytes of the file, which live in its inode.
   const Buffer& head() const { return head_; }
-  // The first answer did not name all blocks of the range.
+  // Whether the first lookup returned only some of the range's blocks.
   bool incomplete() const { return incomplete_; }
-  // True at most once for an offset, and only if places may be asked for up to the file's end.
+  // Whether to prefetch locations: once per offset, and only if reads may reach the file's end.
   bool take_turn_to_locate(uint64_t offset) {
     return end_ == length_ && !gone_ && std::exchange(located_ahead_, offset) != offset;
   }
-  // Its last block may still be open for appends.
+  // Whether the file's last block may still be open for appends.
   bool ends_open() const;
   // The leader said that the file was removed or replaced.
   bool gone() const { return gone_; }
   const Session& session() const { return session_; }
 
-  // For a pin on this version.
+  // Builds the request that pins this version of the file.
   metadata::HoldFile hold_request() const { return {file_, opening_, contents_}; }
 
   // The piece with this plain byte, and the extent with a stored byte of a piece; null if unknown.
@@ -63,19 +64,19 @@ class FilePlaces {
   Task<Result<void>> find_piece(ec::ByteRange range);
   Task<Result<void>> find_extent(uint64_t stored_offset);
 
-  // Where a read has met trouble.
+  // The position at which a read has failed.
   struct Spot {
     Piece piece;
-    uint64_t offset = 0;  // plain, in the piece
+    uint64_t offset = 0;  // a plain file offset inside `piece`
     Extent extent;
-    uint64_t stored_offset = 0;  // in the extent
+    uint64_t stored_offset = 0;  // a stored offset inside `extent`
   };
-  // True: other places are known now. kUnavailable: the file was changed and has lost these bytes,
-  // or no leader answers.
+  // Asks the leader again; true if the locations have changed. kUnavailable: the file was changed
+  // and has lost these bytes, or no leader answers.
   Task<Result<bool>> relocate(Spot failed);
   // Whether the extent was located so long ago that repairs may have moved its shards since.
   bool may_have_moved(const KnownExtent& extent) const;
-  // For places that still work, though not all of them. True at most every few seconds.
+  // Rate-limits the refresh of partly failed locations: returns true at most every few seconds.
   bool take_refresh_turn();
   // Saves memory: of many extents it forgets all but a few around this offset.
   void keep_only_near(uint64_t offset);
@@ -98,7 +99,7 @@ class FilePlaces {
   Buffer head_;
   const bool incomplete_;
   uint64_t located_ahead_ = 0;
-  const bool in_pieces_;  // it was written in place
+  const bool in_pieces_;  // the file was written in place
   const uint64_t length_;
   const uint64_t plain_length_;
   const uint64_t end_;

@@ -11,7 +11,7 @@ namespace dogfs::nodes {
 
 class FrameDecrypter {
  public:
-  // For the first `length` plain bytes of the slice.
+  // Decrypts the first `length` plain bytes of the slice.
   FrameDecrypter(const crypto::Key& key, metadata::SegmentSlice slice, uint64_t length)
       : key_(key), rest_(std::move(slice)), length_(length) {}
 
@@ -22,7 +22,7 @@ class FrameDecrypter {
  private:
   const crypto::Key key_;
   metadata::SegmentSlice rest_;
-  uint64_t length_;  // of the rest
+  uint64_t length_;  // plain bytes still to be returned
   PieceQueue queue_;
 };
 

@@ -9,9 +9,9 @@
 namespace dogfs::nodes {
 namespace {
 
-// A longer read is bound by its bytes, and a wrong guess would cost as much again.
+// The longest speculative read. Longer reads are bandwidth-bound, so a miss would double the cost.
 constexpr uint64_t kGuessedBytesMax = limits::kMiB;
-// Far below the time for which replaced bytes are kept, and for which capabilities hold.
+// How long a location is reused. Far below the grace of replaced blocks, and a capability's life.
 constexpr Duration kGuessedWithin = 10s;
 constexpr size_t kRememberedPlacesMax = 1024;  // extents and segments; about 1.5 KiB each
 constexpr size_t kRememberedOfAnswerMax = 8;

@@ -1,7 +1,7 @@
 #pragma once
-// LastPlaces: where the bytes of names lay when the leader was last asked. Nothing here is
-// believed: it only says which bytes are worth fetching while the leader is asked again
-// (README.md). Holds a bounded number of blocks, and no keys. Owned by the Client; one thread.
+// LastPlaces: the block locations that the leader last gave for each name. They are only hints for
+// prefetching while the leader is asked again (README.md). Holds a bounded number of blocks, and no
+// keys. Owned by the Client; one thread.
 
 #include <cstdint>
 #include <list>
@@ -15,7 +15,7 @@
 
 namespace dogfs::nodes {
 
-// A hash of whatever a reader calls a file. Two names with one hash cost a read in vain.
+// A hash of a file's path, object name or handle. A collision costs only a wasted prefetch.
 enum class PlacesName : uint64_t {};
 PlacesName places_name(std::string_view path);
 PlacesName places_name(std::string_view bucket, std::string_view key, std::string_view version);
@@ -23,18 +23,18 @@ PlacesName places_name(metadata::FileHandle file);
 
 class LastPlaces {
  public:
-  // The leader has answered so for the name.
+  // Records the location that the leader returned for `name`.
   void remember(PlacesName name, const metadata::FileLocation& location, Instant now);
   void forget(PlacesName name);
 
-  // Valid until the next change.
+  // A range of a remembered extent. Valid until the next remember() or forget().
   struct Stretch {
     const metadata::LocatedBlock* extent;
-    ec::ByteRange range;  // of the block
+    ec::ByteRange range;  // offsets within the block
   };
-  // Where the stored bytes for a short read lay a moment ago. Empty: no guess is worth its cost.
+  // Returns the recent locations for a short read; empty if prefetching is not worth its cost.
   std::vector<Stretch> find(PlacesName name, metadata::WantedBytes wanted, Instant now) const;
-  // Extents and segments that are held.
+  // The number of extents and segments that are remembered.
   size_t size() const { return size_; }
 
  private:
@@ -46,7 +46,7 @@ class LastPlaces {
     metadata::FileHandle handle;
     uint64_t contents = 0;
     uint64_t plain_length = 0;
-    bool keeps_changing = false;         // the last answer had other bytes than the one before
+    bool keeps_changing = false;         // the content changed between the last two lookups
     std::map<uint64_t, Extent> extents;  // by stored offset
     std::map<uint64_t, metadata::LocatedSegment> segments;  // by plain offset
     std::list<PlacesName>::iterator place;
@@ -57,7 +57,7 @@ class LastPlaces {
   };
 
   std::map<PlacesName, File> files_;
-  std::list<PlacesName> order_;  // the last remembered at the end
+  std::list<PlacesName> order_;  // eviction order, newest last
   size_t size_ = 0;
 };
 

@@ -14,7 +14,8 @@ namespace {
 // A fast receiver takes such a range in one round, so it is not worth the log entries of a pin.
 // Amazon's tools fetch large objects in ranges of this size.
 constexpr uint64_t kUnpinnedBytesMax = 8 * limits::kMiB;
-// Over hours some server will restart. A receiver that has a part of the file would rather wait.
+// How long a read waits out an outage. A receiver with part of the file would rather wait than
+// fail.
 constexpr Duration kOutageEndured = waits::kProcedure;
 constexpr Duration kOutagePause = 1s;
 
@@ -54,7 +55,7 @@ Task<Result<void>> PacedReader::pin_once() {
 }
 
 Task<> PacedReader::read_rounds(Result<void>& outcome) {
-  std::optional<Instant> outage;  // began
+  std::optional<Instant> outage;  // when the current outage began
   while (result_.bytes < length_) {
     const uint64_t before = result_.bytes;
     outcome = co_await read_round();
@@ -66,7 +67,7 @@ Task<> PacedReader::read_rounds(Result<void>& outcome) {
       if (!may_pass || result_.bytes == 0 || path_.env.now() - *outage >= kOutageEndured) co_return;
       co_await path_.env.sleep(kOutagePause);
     }
-    // Only of a pinned file can the places be asked for again, whatever replaces it.
+    // Drop locations only if the file is pinned: otherwise they may be gone when asked for again.
     if (pin_.taken() && series_.reached) places_->keep_only_near(*series_.reached);
   }
 }

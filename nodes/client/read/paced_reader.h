@@ -16,11 +16,11 @@ namespace dogfs::nodes {
 
 class PacedReader final : private ByteSink {
  public:
-  // Of the options it uses the range, `trace`, `hold` and `customer_key`.
+  // Uses only these options: the range, `trace`, `hold` and `customer_key`.
   PacedReader(ReadPath& path, std::shared_ptr<FilePlaces> places, PacedSink& sink,
               const GetOptions& options);
 
-  // Errors as of Client::get().
+  // Errors as for Client::get().
   Task<Result<GetResult>> read();
   // The bytes that the sink has taken.
   uint64_t delivered() const { return result_.bytes; }
@@ -39,7 +39,7 @@ class PacedReader final : private ByteSink {
   ReadSeries series_;
   PieceQueue gathered_;  // the cells of one part, which the sink gets together
   FilePin pin_;
-  const bool needs_pin_;  // inline bytes have come with the places
+  const bool needs_pin_;  // false for inline bytes, which came with the lookup
   bool pin_tried_ = false;
   bool last_chance_ = false;  // the file is gone without a pin, so this round must not end early
   bool interrupted_ = false;  // the sink has ended this round

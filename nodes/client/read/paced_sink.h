@@ -14,7 +14,7 @@ namespace dogfs::nodes {
 class PacedSink {
  public:
   virtual ~PacedSink() = default;
-  // Waits until it can take bytes. Gives how many of `rest` to fetch now; at least one.
+  // Waits until the sink can take bytes. Returns how many of `rest` to fetch now; at least one.
   virtual Task<Result<uint64_t>> next_round(ec::ByteRange rest) = 0;
   // Whether this round may hold so many more bytes, which a long link needs in flight.
   virtual bool lend_memory(uint64_t /*bytes*/) { return false; }

@@ -1,6 +1,6 @@
 #pragma once
 // ReadPath: what all reads of one Client share: its frames to chunk servers, the readers of blocks,
-// the cache, the streams of readahead and the last places of names. Owned by the Client; one
+// the cache, the streams of readahead and the recent locations of names. Owned by the Client; one
 // thread.
 
 #include <utility>

@@ -8,7 +8,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Two adjacent reads are common in files that are read by an index.
+// Adjacent reads before readahead starts. Two are common in files that are read by an index.
 constexpr uint32_t kReadsOfStream = 3;
 constexpr uint64_t kFirstWindowBytes = 128 * limits::kKiB;
 

@@ -13,12 +13,12 @@ namespace dogfs::nodes {
 
 class Readahead {
  public:
-  // Never goes further than `window_max` bytes behind the end of a read.
+  // Prefetches at most `window_max` bytes past the end of a read.
   explicit Readahead(uint64_t window_max) : window_max_(window_max) {}
 
   // Streams follow the new bound with their next reads.
   void set_window_max(uint64_t bytes) { window_max_ = bytes; }
-  // Notes a read. Gives the bytes of the file to fetch now; mostly none.
+  // Records a read. Returns the range of the file to prefetch now, which is usually empty.
   ec::ByteRange after(InodeId file, ec::ByteRange read);
 
  private:

@@ -15,7 +15,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Nothing: the bytes have to be copied.
+// Returns nothing if the blocks cannot be shared, and the bytes have to be copied.
 Task<Result<std::optional<Changed>>> share_from_snapshot(Client& client, Client& past,
                                                          SnapshotCopy copy) {
   const PutParts parts = client.put_parts();
@@ -28,7 +28,8 @@ Task<Result<std::optional<Changed>>> share_from_snapshot(Client& client, Client&
     step.part = std::move(part->value);
     auto done = co_await parts.session.execute(step);
     if (!done && done.error().is(Reason::kWeakerBlocks)) co_return std::nullopt;
-    // Only the last part makes a file.
+    // Only the last step creates the file, so after an earlier step the copy has surely not
+    // appeared.
     if (!done && done.error().is(Code::kUnknown) && step.part.next != 0)
       done.error().code = Code::kUnavailable;
     if (!done) co_return fail(std::move(done).error());

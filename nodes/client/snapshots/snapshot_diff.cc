@@ -31,7 +31,7 @@ class DiffSide {
     entries_.assign(std::make_move_iterator(page.begin()), std::make_move_iterator(page.end()));
     co_return Result<void>();
   }
-  // At the end, a text that sorts behind all names.
+  // After the last entry, returns a text that sorts after all names.
   std::string next_name() const { return entries_.empty() ? kEnd : entries_.front().name; }
   std::optional<metadata::Attributes> take(const std::string& name) {
     if (next_name() != name) return std::nullopt;

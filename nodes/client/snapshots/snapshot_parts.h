@@ -1,5 +1,5 @@
 #pragma once
-// The parts of tree snapshots that lie at or below a path, for the checks and lists that are asked
+// The parts of tree snapshots that are at or below a path, for the checks and lists that are asked
 // about that path. Errors of list_tree_snapshots().
 
 #include <string>
@@ -14,7 +14,7 @@ struct SnapshotPart {
   std::string top;  // the deeper of the two paths; the snapshot may lack it
 };
 
-// The oldest first.
+// Returns the parts of all snapshots at or below `path`, oldest first.
 Task<Result<std::vector<SnapshotPart>>> snapshot_parts(Client& client, std::string path);
 // Deletes the snapshot of exactly this directory, and never that of a directory above. kNotFound.
 Task<Result<Changed>> delete_named_snapshot(Client& client, std::string path, std::string name);

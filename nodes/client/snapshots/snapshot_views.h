@@ -13,7 +13,7 @@ class SnapshotViews {
  public:
   explicit SnapshotViews(Client& present) : present_(present) {}
 
-  // 0: the present.
+  // Returns the client that reads this snapshot; 0 means the live namespace.
   Client& at(metadata::SnapshotNumber snapshot) {
     if (snapshot == 0) return present_;
     std::unique_ptr<Client>& view = views_[snapshot];

@@ -16,12 +16,12 @@
 
 namespace dogfs::nodes {
 
-// For administrators. Errors as of the operations; kUnknown.
+// For administrators. Errors as for the operations; kUnknown.
 Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
     Client& client, metadata::CreateTreeSnapshot wanted);
 Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number);
 
-// The oldest first; with a name, only those that have it. A user gets the snapshots of the paths
+// Lists snapshots oldest first, filtered by `name` if given. A user gets the snapshots of the paths
 // that the user may see.
 Task<Result<std::vector<metadata::TreeSnapshot>>> list_tree_snapshots(Client& client,
                                                                       std::string name = {});
@@ -41,16 +41,17 @@ Task<Result<void>> diff_tree_snapshots(Client& client, std::string path,
 struct SnapshotCopy {
   metadata::SnapshotNumber snapshot = 0;
   std::string from;                               // the path in the snapshot
-  std::optional<metadata::FileHandle> file = {};  // instead, for a noncurrent version
+  std::optional<metadata::FileHandle> file = {};  // replaces `from` for a noncurrent version
   std::string to;
   bool overwrite = true;
-  // Absent: those of the source, without its lock. The time of modification is always kept.
+  // If absent, the source's attributes are used, without its lock. The mtime is always kept.
   std::optional<metadata::InodeAttributes> attributes = {};
 };
-// Copies a file of any type into the present, where it appears whole or not at all. A name with
-// hard links gives a file of its own, and a bucket that keeps versions gets a new version. The copy
-// shares the blocks. It moves the bytes instead if the target demands a stronger storage policy or
-// encryption, or if the caller is a user. `client` is set to no snapshot. Errors of Client::copy().
+// Copies a file of any type into the live namespace, where it appears whole or not at all. A name
+// with hard links gives a file of its own, and a bucket that keeps versions gets a new version. The
+// copy shares the blocks. It moves the bytes instead if the target demands a stronger storage
+// policy or encryption, or if the caller is a user. `client` is set to no snapshot. Errors of
+// Client::copy().
 Task<Result<Changed>> copy_from_snapshot(Client& client, SnapshotCopy copy);
 
 // Client::use() at a snapshot: it walks the tree, and does not count noncurrent versions.

@@ -20,7 +20,7 @@ constexpr std::array<WideLineFeed, 4> kWideLineFeeds{{{{"\n\0\0\0", 4}, {"\xff\x
                                                       {{"\n\0", 2}, "\xff\xfe"},
                                                       {{"\0\n", 2}, "\xfe\xff"}}};
 
-// Without a mark, the first character is ASCII, and has its zero bytes where a line feed has them.
+// Without a BOM, the first character is ASCII, and has its zero bytes where a line feed has them.
 std::string_view line_feed_in(std::string_view head) {
   const auto is_zero = [](char byte) { return byte == '\0'; };
   for (const auto& [bytes, mark] : kWideLineFeeds)

@@ -1,5 +1,5 @@
 #pragma once
-// ExportLines: cuts the bytes of an export into lines of UTF-8, as the bytes come. It reads the
+// ExportLines: splits the bytes of an export into lines of UTF-8, as the bytes come. It reads the
 // encodings of core/base/saved_text.h, without holding the whole file. Pure.
 
 #include <optional>

@@ -16,8 +16,8 @@ namespace {
 using nlohmann::json;
 
 constexpr size_t kReadBytes = 1 << 20;
-constexpr size_t kLineBytesMax = 16 << 20;                   // a file of the most blocks
-constexpr size_t kBatchBytes = limits::kImportBytesMax / 8;  // one long row goes alone
+constexpr size_t kLineBytesMax = 16 << 20;  // enough for a file with the most blocks
+constexpr size_t kBatchBytes = limits::kImportBytesMax / 8;  // a longer row is sent alone
 constexpr size_t kBatchRows = limits::kImportRowsMax / 2;
 
 // Writes lines as parts of the export come.
@@ -49,7 +49,7 @@ class TextSink final : public nodes::RowSink {
   bool begun_ = false;
 };
 
-// Lines of the text, and where they stand in it.
+// Reads the export's lines, and tracks the line number.
 class Lines {
  public:
   explicit Lines(nodes::ByteSource& file) : file_(file) {}
@@ -148,9 +148,9 @@ class Importer {
   std::vector<GroupId> groups_;
   std::optional<metadata::ImportPlan> plan_;
   std::vector<metadata::ImportedRow> rows_;
-  std::vector<uint64_t> lines_;  // where each of them stands
+  std::vector<uint64_t> lines_;  // the line number of each row in rows_
   size_t bytes_ = 0;
-  uint64_t count_ = 0;  // sent or planned
+  uint64_t count_ = 0;  // rows sent or planned so far
 };
 
 Task<Result<void>> import_lines(Lines& lines, Importer& importer) {

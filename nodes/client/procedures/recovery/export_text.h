@@ -24,7 +24,7 @@ Task<Result<ExportedText>> export_text(nodes::Client& client, nodes::ByteSink& f
                                        AmendHeader amend = {}, std::string snapshot = {});
 
 struct ImportOptions {
-  std::string name;           // of the file, for messages
+  std::string name;           // the export file's name, for messages
   uint64_t stripe_names = 0;  // as for ImportPlan::finish
   // Sees the first line before anything is changed. An error ends the import.
   std::function<Task<Result<void>>(const nlohmann::json&)> check_header = {};

@@ -1,6 +1,6 @@
 #pragma once
 // The fields that mounts add to the line of a file in an export (namespace_text.h): pieces, hard
-// links, claims and locks.
+// links, leases and locks.
 
 #include "core/namespace/store/schema.h"
 #include "nodes/client/procedures/recovery/row_text.h"

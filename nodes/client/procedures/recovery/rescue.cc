@@ -15,7 +15,7 @@ namespace {
 // The shards of one generation of a block, and how they make it up.
 class ShardedBlock {
  public:
-  // None: fewer than k of them belong together.
+  // Returns nothing if fewer than k of the shard files belong together.
   static std::optional<ShardedBlock> open(const BlockFiles& files,
                                           const std::vector<std::string>& paths,
                                           std::string& trouble) {
@@ -44,7 +44,7 @@ class ShardedBlock {
   const chunk::ShardFacts& facts() const { return readers_.front().footer().facts; }
   const chunk::ShardOrigin& origin() const { return readers_.front().footer().origin; }
 
-  // What the stripe holds of the block.
+  // Returns the block's bytes in this stripe.
   Result<std::string> read_stripe(uint64_t stripe, uint64_t length) {
     std::map<uint32_t, std::string> cells;  // by shard
     const uint32_t k = facts().shape.k;

@@ -1,7 +1,7 @@
 #pragma once
-// What of files' bytes can be had from the data directories of chunk servers alone: no server runs,
-// and no metadata are left. Names are lost; each shard says which file its block was written for,
-// and where in it.
+// Recovers file contents from the data directories of chunk servers alone: no server runs, and no
+// metadata are left. Names are lost; each shard says which file its block was written for, and
+// where in it.
 
 #include <cstdint>
 #include <functional>
@@ -15,7 +15,7 @@
 
 namespace dogfs::procedures {
 
-// Files of one block, as their names say.
+// The shard and log files that belong to one block, going by their names.
 struct BlockFiles {
   std::map<Generation, std::vector<std::string>, std::greater<>> shards;  // newest first
   std::vector<std::string> logs;  // replicas of records that were appended
@@ -27,8 +27,8 @@ struct RescuedBlock {
   InodeId file;  // 0: not known
   uint64_t file_offset = 0;
   uint64_t length = 0;
-  std::vector<ec::ByteRange> missing;  // of the block; in order
-  std::string trouble;                 // of what is missing
+  std::vector<ec::ByteRange> missing;  // unrecoverable ranges of the block, in order
+  std::string trouble;                 // why the `missing` ranges could not be recovered
 };
 
 // Gives the bytes of a block to `write`, with their offset in it, as far as any k of its shards, or

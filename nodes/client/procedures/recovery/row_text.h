@@ -17,20 +17,20 @@ namespace dogfs::procedures::row_text {
 
 using nlohmann::json;
 
-// What a line says and no row can; turned into a Result where lines enter.
+// Thrown for a line that describes no valid row. The entry points convert it to a Result.
 struct Malformed {
   std::string what;
-  std::string field = "";  // else the one that was read last
+  std::string field = "";  // the faulty field; if empty, the field that was read last
 };
 
-// A line of the text as its fields are read, one after the other.
+// One JSON line of an export. It remembers the last field read, for error messages.
 class Line {
  public:
   explicit Line(const json& object) : object_(object) {}
 
   const json& at(const char* field) const;
   bool contains(const char* field) const;
-  // `Json` puts the call off until the type is complete.
+  // The `Json` parameter delays instantiation until nlohmann::json is a complete type.
   template <class T, class Json = json>
   T value(const char* field, const T& otherwise) const {
     return contains(field) ? static_cast<const Json&>(at(field)).template get<T>() : otherwise;
@@ -58,7 +58,7 @@ Id id_at(const Object& line, const char* key) {
 // A negative number comes in two's complement.
 uint64_t integer_within(const json& value, int64_t least, uint64_t most);
 
-// get<T>() alone would cut what does not fit.
+// Checks the range, because get<T>() alone would silently truncate the value.
 template <class T>
 T integer(const json& value) {
   using Limits = std::numeric_limits<T>;

@@ -1,6 +1,6 @@
 #pragma once
-// ShardFileReader: a shard file read as it is, with no server: what its footer says, and those of
-// its cells that are sound.
+// ShardFileReader: reads a shard file directly, without a server.
+// It gives the file's footer and its intact cells.
 
 #include <cstdint>
 #include <string>
@@ -14,15 +14,15 @@ namespace dogfs::procedures {
 
 class ShardFileReader {
  public:
-  // kIo; kCorrupt, kUnsupported: its end is no footer, or its checksums are damaged.
+  // kIo; kCorrupt or kUnsupported if the file has no valid footer, or its checksums are damaged.
   static Result<ShardFileReader> open(const StoredFile& file);
 
   const chunk::Footer& footer() const { return footer_; }
-  // Its name is another shard's.
+  // Whether the file name belongs to another shard than the footer describes.
   bool misplaced() const { return misplaced_; }
-  // By number, in order.
+  // Returns the numbers of the damaged cells, in ascending order.
   Result<std::vector<uint64_t>> damaged_cells();
-  // Consecutive bytes of one cell, from its beginning. kCorrupt: they are not what was stored.
+  // Reads one cell from its beginning. kCorrupt: the bytes do not match their checksums.
   Result<std::string> read_cell(uint64_t cell);
 
  private:
@@ -32,7 +32,7 @@ class ShardFileReader {
 
   StoredFile file_;
   chunk::Footer footer_;
-  std::vector<uint32_t> checksums_;  // of the units
+  std::vector<uint32_t> checksums_;  // one for each checksum unit of the shard
   bool misplaced_ = false;
 };
 
