@@ -34,7 +34,7 @@ struct GatewayOptions {
   // records. Thread 0 also runs the lifecycles and forwards the log.
   uint32_t thread = 0;
   std::shared_ptr<GatewayRecords> records = std::make_shared<GatewayRecords>();
-  std::function<void(const Address&)> listening = {};  // hears of the address, with its port
+  std::function<void(const Address&)> listening = {};  // called with the bound address
   // The clock of those who sign requests, if it is not the gateway's: real programs sign the
   // requests to a simulated gateway.
   std::function<WallTime()> signers_clock = {};
@@ -45,8 +45,8 @@ class Gateway {
   Gateway(Env& env, GatewayOptions options);
 
   // Serves until it is cancelled. kExists: the address is in use; kUnavailable, kInvalid: it is no
-  // address of this machine; kUnsupported: the cluster version is too low; kDenied: its root key
-  // does not count.
+  // address of this machine; kUnsupported: the cluster version is too low; kDenied: its root key is
+  // not valid.
   Task<Result<void>> run();
 
  private:

@@ -41,7 +41,7 @@ Task<Result<void>> check_watcher(Access& access, std::string header, HttpExchang
 
 }  // namespace
 
-// The files of the console lie below /-/, too.
+// The files of the console are below /-/, too.
 bool Monitoring::serves(std::string_view path) {
   return path.starts_with(kMetricsOfServer) || (path.starts_with("/-/") && !path.contains('.'));
 }

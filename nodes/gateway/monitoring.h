@@ -10,7 +10,7 @@
 
 namespace dogfs::nodes {
 
-// By the name of a certificate: when it expires, in seconds since 1970.
+// Maps the name of each certificate to its expiry time, in seconds since 1970.
 using CertificateEnds = std::map<std::string, std::function<int64_t()>>;
 
 class Monitoring {
@@ -30,7 +30,7 @@ class Monitoring {
   static bool serves(std::string_view path);
   Task<> serve(HttpExchange& exchange);
   void record(const HttpRequest& request, Duration took);
-  // Tells the records the figures of this thread, each second. Never ends.
+  // Publishes this thread's statistics to the GatewayRecords every second. Never returns.
   Task<> keep_telling();
 
   // The cluster does not know its gateways, so they send their log to a metadata server. Never
@@ -53,7 +53,7 @@ class Monitoring {
   // The last known map: metrics of servers are needed most when there is no leader.
   placement::ClusterMap map_;
   Instant map_due_{};
-  // Digests of the hosts and keys of admitted scrapers, kept for the same reason.
+  // Digests of the hosts and keys of authorised scrapers, so that scrapes work without a leader.
   std::set<std::string> watchers_;
 };
 

@@ -37,7 +37,7 @@ Task<> PathMonitor::run() {
   }
 }
 
-// Without a leader the known servers stay.
+// If no leader answers, the list of servers stays as it is.
 Task<> PathMonitor::learn_servers() {
   const auto status = co_await parts_.client.cluster_status();
   if (!status) co_return;

@@ -26,13 +26,13 @@ class PathMonitor {
   };
   explicit PathMonitor(const Parts& parts) : parts_(parts) {}
 
-  // Never ends.
+  // Probes the network paths to the servers until cancelled.
   Task<> run();
 
  private:
   Task<> learn_servers();
   std::vector<DataPath> sample(size_t round) const;
-  // False if some path has changed.
+  // Probes the sampled paths again. Returns false if the state of any has changed.
   Task<bool> confirm(std::vector<DataPath> sample);
   void publish();
 

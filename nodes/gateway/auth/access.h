@@ -33,13 +33,13 @@ class Access {
   Access(Env& env, Client& client, ObjectStore& objects, std::vector<AccessKey> roots,
          SignOnRules sign_on, std::function<WallTime()> signers_clock = {});
 
-  // The time by which the dates of signatures are judged (GatewayOptions::signers_clock).
+  // The time against which the dates of signatures are checked (GatewayOptions::signers_clock).
   WallTime signers_now() const { return signers_clock_ ? signers_clock_() : env_.wall_now(); }
 
   struct Holder {
     Caller caller;
     std::string secret;
-    std::string session_name = {};  // of a temporary key
+    std::string session_name = {};  // set for a temporary key
   };
   // The holder of an access key, which is temporary if it comes with one of our session tokens.
   // kInvalidAccessKeyId; for a temporary key kInvalidToken, kExpiredToken, kAccessDenied.
@@ -53,8 +53,8 @@ class Access {
   // The request outlives the call, here and below.
   Task<s3::Result<>> check(Caller caller, std::string action, ObjectRequest& request,
                            AccessFacts facts);
-  // The same for an action on the object that the request is about to make, such as
-  // s3:PutObjectTagging with a put. The object that is there now has no say.
+  // Like check(), for an action on the object that the request is about to make, such as
+  // s3:PutObjectTagging with a put. An existing object does not affect the decision.
   Task<s3::Result<>> check_new(Caller caller, std::string action, ObjectRequest& request,
                                AccessFacts facts);
   // Within ObjectRequest::admit of a request that makes an object or an upload: adds its owner and

@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kListBytesMax = 15 << 10;
 constexpr int kListChangesMax = 16;  // attempts, when others write concurrently
-// Several heartbeats of the root group.
+// Long enough for several Raft heartbeats of the root group to reach its followers.
 constexpr Duration kUntilFollowersKnow = 1s;
 
 std::string list_in(const metadata::Attributes& file) {

@@ -22,7 +22,7 @@ class DisabledList {
  public:
   DisabledList(Env& env, Client& client) : env_(env), client_(client) {}
 
-  // For lists_as_disabled(). Empty if nothing was ever listed.
+  // Returns the list's text, for lists_as_disabled(). Empty if nothing was ever listed.
   Task<Result<std::string>> read();
   // `entry`: from disabled_entry(). Both return when the other servers have had time to apply the
   // change. Below cluster version 14, whose servers may not know the list, add() gives `cause`.

@@ -16,7 +16,7 @@ struct KeySession {
   oidc::TemporaryKey key;
   std::string token;
 };
-// `parent` is no temporary key.
+// `parent` must be a long-term key.
 KeySession make_key_session(Env& env, const Access::Holder& parent, const SessionWish& wish);
 
 // The access key that the token names as its parent. Nothing: it is no token of a key session.

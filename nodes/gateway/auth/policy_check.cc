@@ -82,7 +82,7 @@ Task<s3::Result<>> decide_with_lookup(ObjectStore& objects, ObjectRequest& reque
 }
 
 struct Explanation {
-  std::string_view decided_by;  // for JSON
+  std::string_view decided_by;  // the name of the deciding rule in JSON output
   std::string reason;
 };
 

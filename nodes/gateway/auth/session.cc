@@ -15,7 +15,7 @@ std::unexpected<Error> session_over() {
   return fail(Code::kDenied, "the session is over: log in again");
 }
 
-// With a derived key, so that the signature of a request is never valid for a session.
+// Signs with a derived key, so that the signature of a request is never valid for a session.
 std::string session_signature(std::string_view secret, std::string_view text) {
   return s3::to_hex(s3::hmac_sha256(s3::hmac_sha256(secret, "dogfs session"), text));
 }

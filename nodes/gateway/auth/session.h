@@ -16,7 +16,7 @@ namespace dogfs::nodes {
 struct WebSession {
   std::string access_key;
   int64_t ends = 0;                // seconds since 1970
-  std::string session_token = {};  // of a temporary access key
+  std::string session_token = {};  // set for a temporary access key
 };
 
 // A session that begins at `now`.
@@ -24,7 +24,7 @@ WebSession begin_session(std::string access_key, int64_t now);
 std::string session_token(const WebSession& session, std::string_view secret);
 // The claims of a token, which check_session() has to verify. kDenied: it is malformed.
 Result<WebSession> read_session(std::string_view token);
-// kDenied: it was signed with another secret, or is over.
+// Returns kDenied if the token was signed with another secret, or has expired.
 Result<void> check_session(std::string_view token, std::string_view secret, int64_t now);
 
 // The cookie's name differs between clusters on one host, because cookies ignore ports.

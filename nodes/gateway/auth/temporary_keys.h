@@ -15,11 +15,11 @@ namespace dogfs::nodes {
 
 inline constexpr int64_t kSessionSecondsMax = int64_t{12} * 3600;
 
-// The same on all gateways of a cluster.
+// The single sign-on settings, which must be equal on all gateways of a cluster.
 struct SignOnRules {
   std::string issuer;  // empty: there is no single sign-on
   std::string client_id;
-  // From a provider's group to the cluster's groups.
+  // Maps a group of the identity provider to groups of the cluster.
   std::multimap<std::string, std::string> groups;
   int64_t seconds_max = kSessionSecondsMax;
 };
@@ -27,21 +27,21 @@ struct SignOnRules {
 struct SessionWish {
   int64_t seconds = 0;
   std::string name;
-  std::string policy = {};  // valid; empty: none
+  std::string policy = {};  // a validated session policy, or empty
 };
 
 class TemporaryKeys {
  public:
   TemporaryKeys(Env& env, Users& users, std::string_view root_secret, SignOnRules rules);
 
-  // For a person whom the provider has vouched for.
+  // Creates a temporary key for a person whom the identity provider has authenticated.
   oidc::TemporaryKey make(const oidc::Person& person, const SessionWish& wish) const;
   std::string token_of(const oidc::TemporaryKey& key) const;
-  // kInvalidToken. The key may have ended.
+  // Decodes a session token, or returns kInvalidToken. Does not check the key's expiry.
   s3::Result<oidc::TemporaryKey> open(std::string_view access_key, std::string_view token) const;
   // kAccessDenied: none of the person's groups has a policy now.
   Task<s3::Result<Caller>> caller_of(oidc::TemporaryKey key);
-  // The same at a login. A refusal names the groups that the provider sent.
+  // Like caller_of(), for a login. A refusal names the groups that the provider sent.
   Task<s3::Result<Caller>> admit(oidc::Person person, oidc::TemporaryKey key);
 
   const SignOnRules& rules() const { return rules_; }

@@ -12,7 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kUserNameMax = 64;  // as of IAM
+constexpr size_t kUserNameMax = 64;  // the limit of AWS IAM
 constexpr size_t kPolicyTextMax = 15 << 10;
 constexpr size_t kSecretMin = 8;
 constexpr int kChangesMax = 16;  // attempts, when others write concurrently
@@ -161,7 +161,8 @@ Task<Result<User>> Users::change_user(std::string name, std::function<void(User&
     only_state = text_of_user(before) == text_of_user(user);
     return text_of_user(user);
   });
-  // Without all groups the list can disable a user, and enable a user whom only the list disables.
+  // While a metadata group is lost, only the DisabledList can change: it can disable a user, and
+  // enable a user whom only the list disables.
   const bool by_list =
       !done && lacks_group(done.error()) && only_state && (user.disabled || !disabled_in_record);
   if (!done && !by_list) co_return fail(with_subject(done.error(), "user", name));

@@ -33,7 +33,7 @@ struct UserPolicy {
 
 struct UserKey {
   AccessKey key;        // without its secret if that was wrapped with another root key
-  std::string user_id;  // of its holder
+  std::string user_id;  // the id of the key's owner
   std::string user;
   WallTime created = {};
   std::optional<int64_t> expires = {};  // seconds since 1970
@@ -42,7 +42,7 @@ struct UserKey {
 // `kind`: "user", "group" or "policy". kInvalid.
 Result<void> check_user_name(std::string_view kind, std::string_view name);
 
-// Lets the key serve native clients under the certificate authority that `env` believes.
+// Lets the key serve native clients under the certificate authority that `env` trusts.
 StoredKey with_public_half(const Env& env, const AccessKey& key, StoredKey stored);
 
 class Users {
@@ -68,8 +68,8 @@ class Users {
   Task<Result<UserKey>> find_key(std::string id);
   Task<Result<std::vector<UserKey>>> list_keys();
   Task<Result<void>> remove_key(std::string id);
-  // Makes all keys known to native clients, under the authority that this client believes. A new
-  // key is published at once, unless its maker knew no authority. Safe to repeat and to cut short.
+  // Makes all keys known to native clients, under the authority that this client trusts. A new key
+  // is published at once, unless its maker knew no authority. Safe to repeat and to interrupt.
   // kPrecondition: this client has not reached the cluster over TLS. kInvalid: no root secret.
   struct Published {
     size_t changed = 0;

@@ -22,7 +22,7 @@ struct AccessKey {
 // Binds the result to `owner`: a wrapped secret that is moved to another key or user does not open.
 std::string wrap_secret(std::string_view root_secret, std::string_view owner,
                         std::string_view secret);
-// Nothing: it was wrapped with another root key, or changed.
+// Returns nothing if the secret was wrapped with another root key, or was tampered with.
 std::optional<std::string> unwrap_secret(std::string_view root_secret, std::string_view owner,
                                          std::string_view wrapped);
 

@@ -5,7 +5,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Checksums and encryption work on such units, so shorter rounds would cost as much.
+// The least that a download fetches at once: checksums and encryption work on units of this size.
 constexpr uint64_t kRoundUnit = 32 * limits::kKiB;
 constexpr uint64_t kRoundBytesMax = limits::kMiB;
 // Each write ends with a short packet and wakes the client, so cells are written together. Longer
@@ -21,9 +21,9 @@ constexpr size_t kSendWindowFirst = 256 * limits::kKiB;
 constexpr size_t kSendWindowMax = 4 * limits::kMiB;
 constexpr Duration kDownloadPatience = 400ms;
 constexpr Duration kWindowHalvesAfter = 2s;
-// Then a stream gives its memory to requests that wait.
+// After this time, a streaming download yields its memory to waiting requests.
 constexpr Duration kStreamTurn = 500ms;
-// As much as the head of a request, which the budget does not count either.
+// Up to this size, memory is not counted in the budget, just like a request's headers.
 constexpr uint64_t kUncountedBytesMax = 16 * limits::kKiB;
 
 }  // namespace
@@ -42,16 +42,16 @@ Download::Download(Env& env, HttpExchange& exchange, Answer answer)
 Task<Result<uint64_t>> Download::next_round(ec::ByteRange rest) {
   memory_.shrink(kept_);
   if (answer_.length <= kRoundUnit)
-    room_ = answer_.length;  // not worth the system calls
+    room_ = answer_.length;  // too short to query the socket
   else
     CO_TRY_VOID(co_await await_room(std::nullopt));
   streams_ = rest.length > kShortAnswerMax && begin_stream();
   const uint64_t length = streams_ ? rest.length : round_length(rest);
   // A round of a long answer is fetched with the memory of the longest round. That bounds the
-  // rounds under way: hundreds of them would queue at the chunk servers, and time out there.
+  // rounds in progress: hundreds of them would queue at the chunk servers, and time out there.
   const uint64_t least = answer_.length > kShortAnswerMax ? kRoundBytesMax : 0;
   if (!streams_) CO_TRY_VOID(co_await reserve(kept_ + 2 * std::max(length, least)));
-  // A round that was cut to fit the socket does not wait for the client with that memory.
+  // A round that was shortened to fit the socket must not hold its memory waiting for the client.
   patience_ = streams_ || length > std::max<uint64_t>(room_, kRoundUnit) ? kDownloadPatience : 0s;
   first_offer_.reset();
   co_return length;

@@ -16,10 +16,10 @@ class Download final : public PacedSink {
   struct Answer {
     HttpResponse response;
     uint64_t length = 0;
-    uint64_t kept_memory = 0;  // of the request's reservation, which the handler still needs
+    uint64_t kept_memory = 0;  // reserved bytes that the handler still needs for itself
     bool chunked = false;      // `length` is an estimate, and the handler calls HttpExchange::end()
   };
-  // The request has a share of the memory budget.
+  // The request must already have a reservation in the memory budget.
   Download(Env& env, HttpExchange& exchange, Answer answer);
   ~Download() override { memory_.set_yielding(false); }
   Download(const Download&) = delete;
@@ -30,7 +30,7 @@ class Download final : public PacedSink {
   bool lend_memory(uint64_t bytes) override { return streams_ && memory_.borrow(bytes); }
   Task<Result<void>> offer(PieceQueue& bytes) override;
   Task<Result<void>> take_all(Buffer bytes) override { return send({std::move(bytes)}); }
-  // For a few bytes between files. It takes all of them.
+  // Sends a few bytes that go between files, always in full.
   Task<Result<void>> write(Buffer bytes);
 
  private:
@@ -47,11 +47,11 @@ class Download final : public PacedSink {
   const uint64_t kept_;
   size_t window_;        // the unsent bytes that the kernel may keep; follows the client's pace
   size_t room_ = 0;      // bytes that the socket takes without waiting
-  uint64_t sent_ = 0;    // since the window was last judged
-  Duration waited_{};    // for the client, likewise
-  Duration patience_{};  // for the client, before fetched bytes are dropped
+  uint64_t sent_ = 0;    // bytes sent since the window was last adjusted
+  Duration waited_{};    // time waited for the client since that adjustment
+  Duration patience_{};  // how long to wait for the client before dropping fetched bytes
   bool streams_ = false;
-  std::optional<Instant> first_offer_;  // of this round
+  std::optional<Instant> first_offer_;  // when this round first offered bytes
 };
 
 }  // namespace dogfs::nodes

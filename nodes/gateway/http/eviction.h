@@ -9,14 +9,14 @@
 
 namespace dogfs::nodes {
 
-// One connection at one moment.
+// A snapshot of one connection's state and memory use.
 struct Occupant {
   Tenant tenant;
-  uint64_t bytes = 0;    // of the memory budget
-  uint64_t charged = 0;  // of these, without a reservation
+  uint64_t bytes = 0;    // bytes held of the memory budget
+  uint64_t charged = 0;  // the part of `bytes` held without a reservation
   // How far its client is behind a modest rate. Absent: it does not wait for its client.
   std::optional<Duration> lag = {};
-  std::optional<Duration> queued = {};  // for memory
+  std::optional<Duration> queued = {};  // how long its request has waited for memory
   bool in_request = false;              // false: it is idle, or its headers are incomplete
   bool evicted = false;                 // it is closed, and its memory will come back
   bool yielding = false;                // its memory will come back soon without an eviction
@@ -27,11 +27,11 @@ struct Occupant {
 // the most connections, if there are still too many.
 std::optional<Tenant> evict_for_connections(std::span<Occupant> occupants, size_t limit);
 
-// Marks connections of heavier tenants until the claim can be met, as far as the rules allow.
+// Marks connections of heavier tenants until the blocked request fits, as far as the rules allow.
 void evict_for_claim(std::span<Occupant> occupants, const MemoryBudget::Claim& claim,
                      Duration waited);
-// Marks one slow connection, unless the claim will be met. The claimant's own connection is marked
-// only if it hardly moves: the waiting request would share its narrow link.
+// Marks one slow connection, unless the blocked request will fit. The requesting tenant's own
+// connection is marked only if it hardly moves: the waiting request would share its narrow link.
 void evict_slow_for_claim(std::span<Occupant> occupants, const MemoryBudget::Claim& claim);
 
 // Marks connections whose answers wait for their clients, until so many charged bytes come back.

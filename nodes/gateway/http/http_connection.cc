@@ -21,20 +21,22 @@ namespace {
 
 namespace beast_http = boost::beast::http;
 
-constexpr size_t kReadBytes = 2 * limits::kMiB;        // of a body; a put encodes as much at once
-constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // as much as Beast gives
+// Per read of a body; a put encodes as much at once.
+constexpr size_t kReadBytes = 2 * limits::kMiB;
+constexpr size_t kChunkReadBytes = 64 * limits::kKiB;  // the most that Beast returns at once
 constexpr uint64_t kModestRate = 64 * limits::kKiB;    // bytes a second
 constexpr uint64_t kCrawlRate = 2 * limits::kKiB;      // a hundred transfers on 2 Mbit/s
 constexpr size_t kHeadReadBytes = 4 * limits::kKiB;
 // The rest of a body is read and dropped, so that the client sees the answer before the end.
 constexpr uint64_t kDroppedMax = 64 * limits::kMiB;
 constexpr Duration kAnswerPause = waits::kHttpReader;
-constexpr Duration kStuckAfter = 2s;                   // a write, though there seemed to be room
+constexpr Duration kStuckAfter = 2s;  // for a write that blocks although the socket reported space
 constexpr uint64_t kUnflushedMax = 64 * limits::kKiB;  // fits a client's receive buffer
 
 Error closed(std::string_view what) { return {Code::kClosed, std::string(what)}; }
 
-// Absent: the client is gone. `unparsed` begins with the request line if that was not parsed.
+// Returns nothing if the client is gone. `unparsed` begins with the request line if that was not
+// parsed.
 std::optional<http::Refusal> framing_refusal(error_code error, const RequestCodec& parser,
                                              std::string_view unparsed) {
   using beast_http::error::end_of_stream, beast_http::error::partial_message;
@@ -55,7 +57,7 @@ class UnsentBytes {
  public:
   UnsentBytes(std::string_view head, std::span<Buffer> body) : head_(head), body_(body) {}
 
-  // For one write; none of the buffers is empty. Valid until the next call.
+  // Returns the buffers for one write; none is empty. Valid until the next call.
   std::span<asio::const_buffer> next() {
     size_t count = 0;
     if (!head_.empty()) next_[count++] = {head_.data(), head_.size()};
@@ -64,7 +66,7 @@ class UnsentBytes {
     return std::span(next_).first(count);
   }
 
-  // Gives how many of the bytes belonged to the body.
+  // Discards `bytes` sent bytes, and returns how many of them belonged to the body.
   size_t drop(size_t bytes) {
     const size_t of_body = bytes - std::min(bytes, head_.size());
     head_.remove_prefix(bytes - of_body);
@@ -191,7 +193,8 @@ Task<> HttpConnection::run() {
 }
 
 // The kernel soon discards the unsent bytes of a closed socket whose peer does not read. So a
-// connection is neither closed nor idle until its answer is sent. Each half counts as progress.
+// connection is neither closed nor idle until its answer is sent. Each halving of the unsent bytes
+// counts as progress.
 Task<> HttpConnection::flush() {
   constexpr size_t kFirstLimit = 4 * limits::kMiB;
   if (stream_.room(1) == 0) {
@@ -425,10 +428,10 @@ Task<Result<void>> HttpConnection::send(std::string head, std::vector<Buffer> bo
     server_.totals_.sent_bytes += unsent.drop(bytes);
   };
   auto buffers = unsent.next();
-  // As with TLS. A simulated socket takes all bytes for which it has announced room.
+  // Simulates a short write, as with TLS. A simulated socket alone takes all that it has space for.
   if (asio::buffer_size(buffers) > head.size() && env_.buggify("a write of an answer is short"))
     buffers.back() = asio::buffer(buffers.back(), (buffers.back().size() + 1) / 2);
-  // Only the last piece of an answer: between the others, further connections get their turn.
+  // Only a response's last piece is written at once; earlier pieces yield to other connections.
   if (asio::buffer_size(buffers) - head.size() >= answer_left_) {
     note_sent(stream_.write_at_once(buffers));
     buffers = unsent.next();
@@ -489,7 +492,7 @@ Task<Result<Buffer>> HttpConnection::read_known(size_t max) {
 
 Task<Result<Buffer>> HttpConnection::read_chunked(size_t max) {
   MutableBuffer into(std::min(max, kChunkReadBytes));
-  // Else Beast reads 512 bytes at a time.
+  // Without reserved space, Beast reads 512 bytes at a time.
   input_->buffer.reserve(memory_ ? kChunkReadBytes : kHeadReadBytes);
   RequestCodec& parser = *input_->parser;
   parser.room = {into.data(), into.size()};

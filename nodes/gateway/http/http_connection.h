@@ -17,7 +17,7 @@ namespace dogfs::nodes {
 
 class HttpConnection final : public HttpExchange {
  public:
-  // The server outlives it.
+  // The server must outlive the connection.
   HttpConnection(HttpServer& server, Stream stream);
   ~HttpConnection() override;
 
@@ -68,27 +68,27 @@ class HttpConnection final : public HttpExchange {
   HttpServer& server_;
   const std::list<HttpConnection*>::iterator place_;
   const std::unique_ptr<Input> input_;
-  Tenant tenant_;  // between requests: that of the last request
+  Tenant tenant_;  // between requests, the tenant of the last request
   HttpRequest request_;
   bool http_1_0_ = false;
   bool keep_alive_ = false;       // another request may follow
   bool awaits_continue_ = false;  // the client sends the body after "100 Continue"
-  uint64_t body_left_ = 0;        // of a body of known length
+  uint64_t body_left_ = 0;        // unread bytes of a body of known length
   bool body_ended_ = false;
   Instant body_began_;
   uint64_t body_bytes_ = 0;
   bool answered_ = false;
   uint64_t answer_left_ = 0;
   bool sends_chunks_ = false;
-  std::string head_;  // of an answer that was begun; it goes out with the first bytes
+  std::string head_;  // unsent response headers; they go out with the first bytes
   bool broken_ = false;
   bool awaits_room_ = false;
   uint64_t unflushed_ = 0;  // bytes that the kernel may still have
   Event evicted_;
-  std::optional<MemoryBudget::Share> memory_;  // while the handler runs
-  std::optional<Instant> waits_since_;         // for the client
-  Duration lag_{};                             // of the client, behind the modest rate
-  Duration crawl_lag_{};  // likewise, behind the rate of a transfer that still moves
+  std::optional<MemoryBudget::Share> memory_;  // reserved while the handler runs
+  std::optional<Instant> waits_since_;         // set while waiting for the client
+  Duration lag_{};        // how far the client is behind a modest transfer rate
+  Duration crawl_lag_{};  // how far the client is behind a barely moving transfer
 };
 
 }  // namespace dogfs::nodes

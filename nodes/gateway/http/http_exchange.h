@@ -20,11 +20,11 @@ namespace dogfs::nodes {
 // The facts that handlers learn about a request, for metrics, logs and the audit log.
 struct RequestNote {
   std::string operation = "other";  // one of few names, never a client's text
-  std::string user;  // once it is authenticated; its memory and connection count for this user
+  std::string user;  // set after authentication; the request's memory and connection count for it
   std::string path;
   std::string detail;
-  std::string error;  // its code
-  int status = 0;     // 0: it was not answered
+  std::string error;  // the error code, if the request failed
+  int status = 0;     // the HTTP status; 0 if the request was not answered
 };
 
 // The requests for files and objects since the gateway started.
@@ -39,16 +39,16 @@ struct HttpRequest {
   std::string path;                // not decoded, before the question mark
   std::string query;               // not decoded, after the question mark
   http::Headers headers;           // repeated lines are joined (core/http/request_head.h)
-  std::optional<uint64_t> length;  // of the body; absent: it is chunked
+  std::optional<uint64_t> length;  // the body's length; absent if the body is chunked
   Address peer;                    // behind a trusted proxy: the proxy's client, with port 0
   uint64_t number = 0;             // the request id of logs and answers
   std::shared_ptr<http::Headers> of_answer = std::make_shared<http::Headers>();  // see add_header()
   std::shared_ptr<RequestNote> note = std::make_shared<RequestNote>();
   MemoryBudget::Share* memory = nullptr;  // null: there is no budget
   bool secure = false;                    // the client used TLS
-  bool local = false;                     // the connection comes from the address that it goes to
+  bool local = false;  // the connection's source and destination addresses are equal
 
-  // False: it has neither Content-Length nor Transfer-Encoding, and `length` is 0.
+  // False if the request has neither Content-Length nor Transfer-Encoding; `length` is then 0.
   bool declares_body() const {
     return headers.has("content-length") || headers.has("transfer-encoding");
   }
@@ -78,8 +78,8 @@ class HttpExchange : public ByteSource, public ByteSink {
   void add_header(std::string_view name, std::string_view value) {
     request().of_answer->set(name, value);
   }
-  // Call it before the request holds so many bytes in all; the first read() of a body calls it.
-  // kUnavailable: the memory budget had no room in time.
+  // Grows the request's memory reservation to `bytes`. The first read() of a body calls this.
+  // kUnavailable: the memory did not become free in time.
   Task<Result<void>> reserve(uint64_t bytes) const {
     if (request().memory == nullptr) co_return Result<void>();
     request().memory->assign(request().tenant());
@@ -95,14 +95,14 @@ class HttpExchange : public ByteSource, public ByteSink {
   virtual Task<Result<void>> answer(HttpResponse response, std::string body) = 0;
   // Begins an answer. Exactly `length` bytes must be written next, or the connection is closed.
   virtual Task<Result<void>> begin(HttpResponse response, uint64_t length) = 0;
-  // HTTP/1.0 has no chunks. There an answer that broke off would look complete without its length.
+  // False for HTTP/1.0, where a truncated response of unknown length would look complete.
   virtual bool takes_chunks() const = 0;
   // Begins an answer of unknown length, if takes_chunks(). Without end() the connection is closed.
   virtual Task<Result<void>> begin_chunks(HttpResponse response) = 0;
   virtual Task<Result<void>> end() = 0;
   // As write() for each piece, with fewer system calls and fuller packets.
   virtual Task<Result<void>> write_pieces(std::vector<Buffer> pieces) = 0;
-  // An answer was begun.
+  // Whether a response has been started.
   virtual bool answered() const = 0;
   // Waits until write() can take bytes at once, and gives about how many; 0 when `patience` has run
   // out. `unsent_max` is that of Socket::room(). kClosed: the client is gone.

@@ -13,7 +13,7 @@ constexpr Duration kAcceptPause = 100ms;  // after an accept that failed: descri
 constexpr Duration kShortageCheckEvery = 50ms;
 constexpr Duration kEvictionPause = 2ms;  // bounds the time that choosing victims takes
 // Slow clients are replaced one by one. If all were new at once, none would count as stalled when
-// another user needs room.
+// another user needs memory.
 constexpr Duration kSlowEvictionEvery = 100ms;
 
 HttpBounds bounded(HttpBounds bounds, Env& env) {

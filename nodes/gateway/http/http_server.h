@@ -1,7 +1,7 @@
 #pragma once
-// HttpServer: HTTP/1.1 (RFC 9112) for any handler, on the streams of either world. It bounds
-// headers and waits, and shares memory and connections out by user, so that slow or numerous
-// clients do not delay others. Owned by the gateway; one thread.
+// HttpServer: HTTP/1.1 (RFC 9112) for any handler, on real or simulated streams. It bounds headers
+// and waits, and shares memory and connections out by user, so that slow or numerous clients do not
+// delay others. Owned by the gateway; one thread.
 
 #include <cstdint>
 #include <functional>
@@ -22,17 +22,17 @@ namespace dogfs::nodes {
 struct HttpBounds {
   size_t connections = 1000;
   size_t header_bytes = 16 * limits::kKiB;  // S3 allows 8 KiB; presigned URLs are longer
-  Duration idle = waits::kHttpSilence;      // between two requests
+  Duration idle = waits::kHttpSilence;      // idle timeout between two requests
   Duration header = waits::kHttpHead;       // from a request's first byte to the end of its headers
-  Duration pause = waits::kHttpSilence;     // without a byte of a request's body
-  uint64_t body_rate = limits::kKiB;        // bytes a second, on average, from the first pause on
-  uint64_t memory = 144 * limits::kMiB;     // that all requests hold together (memory_budget.h)
+  Duration pause = waits::kHttpSilence;     // timeout between bytes of a request's body
+  uint64_t body_rate = limits::kKiB;        // least average bytes a second, from the first pause on
+  uint64_t memory = 144 * limits::kMiB;     // shared by all requests (memory_budget.h)
 };
 
 struct HttpTotals {
-  uint64_t received_bytes = 0;  // of bodies
+  uint64_t received_bytes = 0;  // bytes of request bodies
   uint64_t sent_bytes = 0;
-  uint64_t evicted = 0;  // connections that were closed to make room
+  uint64_t evicted = 0;  // connections closed for lack of memory or connection slots
 };
 
 // A server's totals, and its load at one moment.
@@ -47,7 +47,7 @@ class HttpConnection;
 
 class HttpServer {
  public:
-  // If it sends no answer, the server sends 500. It may leave the body unread.
+  // If the handler sends no response, the server sends 500. It may leave the body unread.
   using Handler = std::function<Task<>(HttpExchange& exchange)>;
   // Puts TLS on a connection.
   using Secure = std::function<Stream(Stream)>;
@@ -74,7 +74,7 @@ class HttpServer {
   const Handler handler_;
   const Secure secure_;
   const TrustedProxies proxies_;
-  Event shortage_;  // of memory or connections
+  Event shortage_;  // signalled when memory or connections run short
   Event connection_ended_;
   MemoryBudget memory_;
   size_t connections_ = 0;

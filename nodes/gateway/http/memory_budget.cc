@@ -111,14 +111,14 @@ void MemoryBudget::grant(Share& share) {
   share.reserved_ = share.wanted_;
 }
 
-// The load that its tenant will have with it. So a huge claim does not block modest claims.
+// The tenant's load once this reservation is granted, so a huge request blocks no modest request.
 Usage::Load MemoryBudget::load_with(const Share& share) const {
   const Usage::Load load = usage_.load(share.tenant_);
   const uint64_t more = share.wanted_ - share.reserved_;
   return {.of_user = load.of_user + more, .of_tenant = load.of_tenant + more};
 }
 
-// Within a tenant a share that grows goes first: it gives its memory back only after that.
+// Within a tenant a growing reservation goes first, since it frees its memory only afterwards.
 bool MemoryBudget::goes_before(const Share& a, const Share& b) const {
   if (a.tenant_ == b.tenant_) return a.reserved_ > 0 && b.reserved_ == 0;
   return load_with(a) < load_with(b);
@@ -146,12 +146,12 @@ MemoryBudget::Share* MemoryBudget::next_admitted() const {
   Share* large = next_queued(true);
   const bool large_first = large != nullptr && (small == nullptr || !goes_before(*small, *large));
   Share* first = large_first ? large : small;
-  // When no running request holds memory, none will come back. Then one share may exceed the
-  // budget, or shares that grow would wait for each other.
+  // When no running request holds memory, none will come back. Then one reservation may exceed the
+  // budget, or reservations that grow would wait for each other.
   if (first == nullptr || used_ == used_by_queued_ || missing_for(*first) == 0) return first;
   if (!large_first || small == nullptr || missing_for(*small) > 0) return nullptr;
-  // Beyond the part that is kept for them, small shares would starve a lighter tenant's transfer.
-  // The endless rounds of downloads would starve their own tenant's, too.
+  // Beyond the part that is kept for them, small reservations would starve a lighter tenant's
+  // transfer. The endless rounds of downloads would starve their own tenant's, too.
   const bool starves = (large->tenant_ != small->tenant_ || small->yielding_) &&
                        used_by_small_ + small->wanted_ > bytes_ / 8;
   return starves ? nullptr : small;
@@ -159,7 +159,7 @@ MemoryBudget::Share* MemoryBudget::next_admitted() const {
 
 void MemoryBudget::serve_queue() {
   while (Share* share = next_admitted()) {
-    // After a request that had to wait, another request's claim counts.
+    // Another request is now first in the queue, and may need evictions of its own.
     if (queue_.size() > 1 && share->queued_since_ != env_.now()) shortage_.set();
     share->leave_queue();
     grant(*share);

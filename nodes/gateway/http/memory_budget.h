@@ -1,8 +1,8 @@
 #pragma once
-// MemoryBudget: the memory that the requests of a gateway may hold together. A request reserves its
-// share before it moves bytes, and is queued while there is no room. The tenant that holds least is
-// served first. Large shares leave a part free for small requests, and every tenant leaves a part
-// free for the first request of another. Owned by the HttpServer; one thread.
+// MemoryBudget: the memory that the requests of a gateway may hold together. A request reserves
+// memory before it moves bytes, and is queued while too little is free. The tenant that holds least
+// is served first. Large reservations leave a part free for small requests, and every tenant leaves
+// a part free for the first request of another. Owned by the HttpServer; one thread.
 
 #include <list>
 #include <optional>
@@ -15,16 +15,16 @@
 
 namespace dogfs::nodes {
 
-// The most that one upload, download or listing holds while it runs.
+// The most memory that one upload, download or listing holds while it runs.
 inline constexpr uint64_t kUploadMemory = 10 * limits::kMiB;
 inline constexpr uint64_t kDownloadMemory = 5 * limits::kMiB;
 inline constexpr uint64_t kListingMemory = 4 * limits::kMiB;
-// So a page of a listing ends early when its keys have so many bytes in XML.
+// A listing page ends early once its keys take this many bytes of XML, to bound its memory.
 inline constexpr uint64_t kListedKeyBytesMax = kListingMemory / 8;
 
 class MemoryBudget {
  public:
-  // `shortage` is set whenever there is a new claim or the budget is overdrawn. It outlives this.
+  // `shortage` is set when a request is blocked or the budget is overdrawn. It must outlive this.
   MemoryBudget(Env& env, uint64_t bytes, Event& shortage)
       : env_(env), bytes_(bytes), shortage_(shortage) {}
 
@@ -37,21 +37,21 @@ class MemoryBudget {
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
 
-    // From now on the share counts for this tenant.
+    // Accounts the reservation to this tenant from now on.
     void assign(Tenant tenant);
-    // Grows to so many bytes; one call at a time. kUnavailable: it was queued for too long, or
-    // cancel() was called.
+    // Grows the reservation to `bytes`; one call at a time. kUnavailable: it was queued for too
+    // long, or cancel() was called.
     Task<Result<void>> reserve(uint64_t bytes);
-    // Grows to so many bytes only if that needs no waiting.
+    // Grows the reservation to `bytes`, but only if that needs no waiting.
     bool try_reserve(uint64_t bytes);
-    // Gives back all but so many reserved bytes.
+    // Shrinks the reservation to `bytes`.
     void shrink(uint64_t bytes);
-    // So many more, if the budget is mostly free; for memory that is useful but not needed.
+    // Takes `bytes` more if the budget is mostly free; for memory that is useful but not needed.
     bool borrow(uint64_t bytes);
     // Grows to so many bytes at once, even beyond the budget: for memory that is allocated already.
     void charge(uint64_t bytes);
     void cancel();
-    // It holds memory only for short rounds, whatever its client does (download.h).
+    // Marks a request that holds memory only briefly, however slow its client is (download.h).
     void set_yielding(bool yielding) { yielding_ = yielding; }
 
     const Tenant& tenant() const { return tenant_; }
@@ -60,7 +60,7 @@ class MemoryBudget {
     bool yielding() const { return yielding_; }
     bool cancelled() const { return cancelled_; }
     bool others_wait() const { return budget_.waiting() > 0; }
-    // Absent: it is not queued.
+    // Returns nothing unless the request is queued for memory.
     std::optional<Instant> queued_since() const { return queued_since_; }
 
    private:
@@ -80,14 +80,14 @@ class MemoryBudget {
     Event turn_;
   };
 
-  // A request whose turn it is, and for which there is no room.
+  // A request that is next in the queue, but does not fit in the free memory.
   struct Claim {
     Tenant tenant;
-    uint64_t bytes = 0;    // that it asks for
+    uint64_t bytes = 0;    // the memory that the request asks for
     uint64_t missing = 0;  // bytes that others have to give back first
     Instant since;
   };
-  // The next small and the next large request.
+  // Returns the next small and the next large request that wait for memory.
   std::vector<Claim> claims() const;
   // The charged bytes that have to be given back, because they overdraw the budget too far.
   uint64_t overdraft() const;
@@ -109,8 +109,8 @@ class MemoryBudget {
   const uint64_t bytes_;
   Event& shortage_;
   uint64_t used_ = 0;
-  uint64_t used_by_small_ = 0;   // reserved bytes of small shares
-  uint64_t used_by_queued_ = 0;  // bytes of shares that wait to grow
+  uint64_t used_by_small_ = 0;   // bytes held by small reservations
+  uint64_t used_by_queued_ = 0;  // bytes held by reservations that wait to grow
   uint64_t charged_ = 0;
   Usage usage_;
   std::list<Share*> queue_;  // in order of arrival

@@ -6,7 +6,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// A kernel takes megabytes at once, and the time in which it sends them would look like silence.
+// A kernel takes megabytes at once, and the time in which it sends them would look like a stall.
 constexpr size_t kUnsentRequestBytesMax = 128 * limits::kKiB;
 
 }  // namespace

@@ -21,7 +21,7 @@ class PatientStream {
   PatientStream(Env& env, Stream& stream, Duration silence)
       : env_(env), stream_(stream), silence_(silence) {}
 
-  // The stream was closed for its silence.
+  // Whether the idle timeout has closed the stream.
   bool expired() const { return limit_ && limit_->expired(); }
 
   executor_type get_executor() const noexcept { return stream_.get_executor(); }

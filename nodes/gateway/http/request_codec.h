@@ -19,7 +19,7 @@ class RequestCodec final : public boost::beast::http::basic_parser<true> {
 
   size_t header_count() const { return header_count_; }
 
-  // Gets its lines when they are complete.
+  // The request line and headers, filled in once they are complete.
   http::RawHead head;
   // Decoded chunks are written to the front of this span, which shrinks.
   std::span<uint8_t> room;
@@ -35,7 +35,7 @@ class RequestCodec final : public boost::beast::http::basic_parser<true> {
   void on_header_impl(Failure& failure) override;
   size_t on_chunk_body_impl(uint64_t remaining, Text body, Failure& failure) override;
 
-  // The connection reads a body of known length past the parser.
+  // Unused: the connection reads a body of known length directly, without the parser.
   size_t on_body_impl(Text, Failure&) override { return 0; }
   void on_response_impl(int, Text, int, Failure&) override {}
   void on_body_init_impl(const boost::optional<uint64_t>&, Failure&) override {}

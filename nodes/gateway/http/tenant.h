@@ -12,7 +12,7 @@ namespace dogfs::nodes {
 
 struct Tenant {
   std::string user;  // empty: anonymous, or not authenticated yet
-  std::string host;  // only of anonymous clients
+  std::string host;  // set only for anonymous clients
 
   static Tenant of(const std::string& user, const std::string& host) {
     return {.user = user, .host = user.empty() ? host : ""};
@@ -32,7 +32,7 @@ class Usage {
   };
 
   void add(const Tenant& tenant, uint64_t amount);
-  // At most the amount that was added.
+  // `amount` must not exceed what was added for this tenant.
   void remove(const Tenant& tenant, uint64_t amount);
 
   Load load(const Tenant& tenant) const;

@@ -4,8 +4,8 @@
 
 namespace dogfs::nodes {
 
-// A put that keeps its block can write it again when servers fail, and find it among known blocks.
-// One that cannot leaves the second attempt to its client.
+// A put that keeps its block can write it again when servers fail, and can deduplicate it. Any
+// other put leaves the second attempt to its client.
 PutOptions put_options(const HttpRequest& request, std::optional<uint64_t> size) {
   constexpr uint64_t kAlwaysKept = 2 * limits::kMiB;
   PutOptions options;

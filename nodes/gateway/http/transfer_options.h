@@ -16,7 +16,7 @@ GetOptions get_options(const HttpRequest& request, http::ByteRange bytes);
 
 // The bytes that a download with these headers will probably send.
 metadata::WantedBytes wanted_bytes(const http::Headers& headers);
-// The client has a copy, and will likely be told that it is not modified.
+// Whether the request revalidates a cached copy, and so will likely get 304 Not Modified.
 bool revalidates(const http::Headers& headers);
 
 }  // namespace dogfs::nodes

@@ -74,7 +74,7 @@ Result<void> TrustedProxies::apply(HttpRequest& request) const {
   const std::string_view host = request.peer.host;
   auto hop = parse_ip(host.substr(0, host.find('%')));
   if (!hop || !trusts(hop->to_bytes())) return {};
-  // From the right, so that no text of the client is parsed.
+  // Parse from the right, so that no text of the client is parsed.
   std::string_view chain = request.headers.get("x-forwarded-for");
   while (!chain.empty() && trusts(hop->to_bytes())) {
     const size_t comma = chain.rfind(',');

@@ -14,7 +14,7 @@ namespace dogfs::nodes {
 
 class TrustedProxies {
  public:
-  // Each is an IPv4 or IPv6 address, or a CIDR range. kInvalid.
+  // Parses IPv4 or IPv6 addresses and CIDR ranges. Returns kInvalid for anything else.
   static Result<TrustedProxies> parse(const std::vector<std::string>& ranges);
 
   // If the request's peer is trusted, sets `peer` and `secure` to those of the proxy's client: the

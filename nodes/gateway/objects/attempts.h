@@ -6,7 +6,7 @@
 
 namespace dogfs::nodes {
 
-// So often a request is authorised again while others keep changing its bucket or its object.
+// The most times that a request is re-authorised because its bucket or object keeps changing.
 inline constexpr int kStaleAttemptsMax = 32;
 
 metadata::BucketName bucket_name_of(const ObjectRequest& request);
@@ -23,10 +23,10 @@ s3::Error translate_with_key(const Error& error);
 Labels with_granted(Labels labels, const ObjectRequest& request);
 // Whether the cluster's version is below metadata::kObjectRowsVersion.
 bool is_on_old_cluster(const Bucket& bucket);
-// Whether the multipart upload with this id began on such a cluster.
+// Whether this multipart upload began below cluster version metadata::kObjectRowsVersion.
 bool began_on_old_cluster(std::string_view upload);
 
-// `make` gives the query after each decision.
+// Authorises and runs a query, with retries. `make` builds the query after each authorisation.
 template <class Answer, class Make>
 Task<s3::Result<Answer>> ObjectStore::ask(ObjectRequest& request, Make make) {
   CO_TRY_VOID(co_await admit(request));

@@ -9,7 +9,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// What each block adds to a file's row, which also has to fit one log entry of an import.
+// The bytes that each block adds to a file's row, which also has to fit one log entry of an import.
 constexpr size_t kBytesPerBlock = 16;
 
 using FoundParts = std::vector<const metadata::UploadedPart*>;

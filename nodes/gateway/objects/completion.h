@@ -1,16 +1,16 @@
 #pragma once
-// What the parts of a multipart upload make, by S3's rules: the object's ETag, its checksum and its
+// Computes the result of a multipart upload by S3's rules: the object's ETag, its checksum and its
 // list of parts. Pure.
 
 #include "nodes/gateway/objects/object_store.h"
 
 namespace dogfs::nodes {
 
-// Of an upload and its object: the headers of its first request that policies can see and no other
-// label has, as a query.
+// A label of an upload and its object. It holds, as a query string, the headers of the initiating
+// request that policies can test and that no other label stores.
 inline constexpr std::string_view kFirstHeadersLabel = "s3.first-headers";
 
-// Of an upload whose parts are being joined in several steps, below kObjectRowsVersion: the ETag.
+// Holds the ETag of an upload whose parts are joined in several steps, below kObjectRowsVersion.
 inline constexpr std::string_view kJoiningLabel = "s3.joining";
 
 // The MD5 of the parts' MD5s, and their number.

@@ -16,7 +16,7 @@ s3::Error translate(const Error& error) {
     case Code::kTooLarge: return as(ErrorCode::kEntityTooLarge);
     case Code::kInvalid: return as(ErrorCode::kInvalidArgument);
     case Code::kUnsupported: return as(ErrorCode::kNotImplemented);
-    // Clients ask again then. An operation with the same outcome may be done twice.
+    // S3 clients retry after this error. Doing such an operation twice has the same outcome.
     case Code::kPrecondition:  // such as a policy that needs more servers than there are
     case Code::kUnavailable:
     case Code::kNotLeader:

@@ -19,7 +19,7 @@ void FileSource::expect(std::string bucket, const metadata::ObjectVersion& objec
   expected_ = object;
 }
 
-// Only proof counts. A file that is gone may have been written first, and a writer can set times.
+// True only on proof. A file that is gone may have been written first, and a writer can set times.
 Task<Result<bool>> FileSource::has_expected_bytes() {
   if (!expected_) co_return true;
   const metadata::ObjectVersion& expected = *expected_;

@@ -39,7 +39,7 @@ class FileSource final : public ByteSource {
   metadata::ObjectName name_;
   std::optional<metadata::ObjectVersion> expected_;
   bool is_outdated_ = false;
-  std::unique_ptr<OpenFile> opened_;  // by the first read
+  std::unique_ptr<OpenFile> opened_;  // opened by the first read
 };
 
 }  // namespace dogfs::nodes

@@ -26,7 +26,7 @@ Task<Result<metadata::FileLocation>> locate_growing(Client& client, metadata::Fi
   co_return std::move(location);
 }
 
-// An open block takes further questions. Their answers count if the file has only grown meanwhile.
+// Measuring an open block takes more queries, which are valid if the file has only grown meanwhile.
 Task<Result<metadata::InodeFound>> inspect_with_tail(Client& client, metadata::InodeQuery query) {
   constexpr int kAttemptsMax = 5;
   CO_TRY(found, co_await client.ask_objects<metadata::InodeFound>(query));

@@ -15,7 +15,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// A gateway that is further behind leaves the turns to other gateways.
+// A gateway whose clock is further behind than this leaves the sweeps to other gateways.
 constexpr int64_t kSweeperBehindSecondsMax = 900;
 
 // One pass over one bucket.

@@ -90,7 +90,7 @@ Task<> Md5Streams::Stream::add(std::vector<Buffer> pieces) {
     waiting_bytes_ += piece.size();
     waiting_.push_back(std::move(piece));
   }
-  // Alone, the bytes are hashed while they are still in the processor's cache.
+  // A lone stream hashes its bytes at once, while they are still in the processor's cache.
   return hash_down_to(streams_.streams_.size() == 1 ? 0 : kUnhashedBytesMax);
 }
 

@@ -16,7 +16,7 @@ namespace dogfs::nodes {
 
 class Md5Streams {
  public:
-  // One call at a time.
+  // The MD5 of one body. It allows one call at a time.
   class Stream {
    public:
     explicit Stream(Md5Streams& streams);
@@ -37,7 +37,7 @@ class Md5Streams {
     s3::Md5 sum_;
     std::vector<Buffer> waiting_;
     size_t waiting_bytes_ = 0;
-    Stream** in_batch_ = nullptr;  // its place there, while its first pieces are being hashed
+    Stream** in_batch_ = nullptr;  // its slot in the batch being hashed; null if in none
   };
 
   explicit Md5Streams(Env& env) : env_(env), batch_ended_(env) {}

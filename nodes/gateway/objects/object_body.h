@@ -20,20 +20,20 @@
 
 namespace dogfs::nodes {
 
-inline constexpr uint64_t kObjectBytesMax = uint64_t{5} << 40;  // as S3 has it
+inline constexpr uint64_t kObjectBytesMax = uint64_t{5} << 40;  // the limit of Amazon S3
 
 class ObjectBody final : public ByteSource {
  public:
   struct Expected {
-    std::optional<uint64_t> length;      // of the object; absent: unknown
+    std::optional<uint64_t> length;      // the object's length; absent if unknown
     std::optional<std::string> payload;  // SHA-256 in hexadecimal, of the body as sent
-    std::optional<std::string> md5;      // as bytes
+    std::optional<std::string> md5;      // the raw digest, not base64
     std::optional<s3::Algorithm> checksum;
     std::optional<std::string> checksum_value;  // in base64; absent: it is only computed
-    bool checksum_follows = false;              // in a trailer
+    bool checksum_follows = false;              // the checksum comes in a trailer
     bool chunked = false;                       // aws-chunked
     std::optional<s3::ChunkSigning> signing;
-    s3::FormBounds bounds;  // of the length, as the policy of a form has them
+    s3::FormBounds bounds;  // the length limits from a POST form's policy
   };
 
   ObjectBody(Env& env, ByteSource& source, Expected expected);
@@ -43,7 +43,7 @@ class ObjectBody final : public ByteSource {
   void hash_with(Md5Streams& streams);
 
   Task<Result<Buffer>> read(size_t max) override;
-  // Begins again from the first byte. False: too much was read for that.
+  // Restarts from the first byte. Returns false if too much has been read to replay it.
   bool rewind();
 
   // Why the body was refused, when a read gave an error.
@@ -61,7 +61,7 @@ class ObjectBody final : public ByteSource {
   s3::Result<> check_checksum();
   std::optional<std::string> promised_checksum() const;
 
-  // Fed off the event loop, one piece after another.
+  // The body's running digests, which are updated off the event loop, one piece at a time.
   struct Sums {
     std::unique_ptr<s3::Digest> payload;
     std::unique_ptr<s3::Digest> checksum;
@@ -73,7 +73,7 @@ class ObjectBody final : public ByteSource {
   Expected expected_;
   std::optional<s3::ChunkedBody> chunks_;
   std::shared_ptr<Sums> sums_;
-  Md5Streams alone_;  // unless hash_with() is called
+  Md5Streams alone_;  // used unless hash_with() is called
   std::optional<Md5Streams::Stream> md5_stream_;
   std::deque<Buffer> ready_;  // decoded, and not read yet
   std::vector<Buffer> kept_;  // for rewind(), while the body is short

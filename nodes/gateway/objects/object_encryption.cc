@@ -13,7 +13,7 @@ namespace {
 using metadata::LabelKind;
 using s3::EncryptionKind;
 
-// Of an upload: the name of the ring's key, or the seed that tells whether a customer's key fits.
+// Labels of an upload: the name of its ring key, or the seed that verifies a customer's key.
 constexpr std::string_view kRingKeyLabel = "s3.ring-key";
 constexpr std::string_view kCustomerSeedLabel = "s3.customer-seed";
 // A header with the prefix of checksums, so that the cluster drops it when the bytes change.
@@ -133,7 +133,7 @@ void seal_checksums(Env& env, Labels& labels, const s3::Encryption& encryption) 
                   sealed_text(env, encryption, metadata::kPartsLabel, parts.substr(colon)));
 }
 
-// A checksum that does not open is left as it is, and then the object has none.
+// A checksum that cannot be decrypted is left as it is, and the object then has none.
 void open_checksums(Labels& labels, const s3::Encryption& encryption) {
   if (encryption.customer_key.empty()) return;
   const crypto::Key key = checksum_key(encryption);

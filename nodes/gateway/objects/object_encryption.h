@@ -15,7 +15,7 @@ namespace dogfs::nodes {
 
 using StoredEncryption = std::optional<metadata::FileEncryption>;  // absent: plain bytes
 
-// Of an upload or an object with aws:kms: the id of the key, as the client spelled it.
+// The label of an upload or an object with aws:kms: the id of the key, as the client spelled it.
 inline constexpr std::string_view kKmsKeyLabel = "s3.kms-key";
 
 // The encryption of a new object whose request asks for `asked`. kAccessDenied: the bucket blocks
@@ -29,7 +29,7 @@ bool have_same_key(const s3::Encryption& a, const s3::Encryption& b);
 s3::Encryption encryption_of(const StoredEncryption& stored, const Labels& labels,
                              const s3::Encryption& offered);
 void set_kms_label(Labels& labels, const s3::Encryption& encryption);
-// kInvalidRequest: the customer's key is missing, is another, or is not needed.
+// kInvalidRequest: the customer's key is missing, is wrong, or is not needed.
 s3::Result<> check_customer_key(const StoredEncryption& stored, const s3::Encryption& offered);
 
 // The labels of an upload fix the key of its parts.

@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, 7> kKept = {"cache-control",
                                                    "content-type",
                                                    "expires",
                                                    "x-amz-website-redirect-location"};
-// These frame the answer or set cookies. A native client can store a label with any name.
+// These headers frame the answer or set cookies. A native client can store a label with any name.
 constexpr std::array<std::string_view, 11> kNeverSent = {
     "connection",       "content-length",    "content-range", "keep-alive",
     "proxy-connection", "set-cookie",        "set-cookie2",   "te",

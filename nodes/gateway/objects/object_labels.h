@@ -40,13 +40,13 @@ void set_checksum(Labels& labels, const Checksum& checksum);
 
 // The parts of an object that came by multipart upload.
 struct ObjectParts {
-  std::vector<uint64_t> sizes;  // empty: it was stored by one put
+  std::vector<uint64_t> sizes;  // empty if the object came from a single put
   // The checksums of the parts, concatenated as bytes.
   std::optional<s3::Algorithm> algorithm;
   std::string checksums;
   std::optional<Checksum> checksum(size_t part) const;
 };
-// As the value of kPartsLabel: "8388608*12 100", then ":sha256:" and the checksums.
+// Formats the value of kPartsLabel: "8388608*12 100", then ":sha256:" and the checksums.
 std::string parts_text(const ObjectParts& parts);
 ObjectParts parts_of(const Labels& labels);
 

@@ -22,12 +22,12 @@ struct ObjectRequest {
   std::string bucket_name;
   std::string key = {};      // empty: the request is for the bucket
   std::string version = {};  // empty: the current version
-  // Changes nothing but `granted`. Empty: everything is allowed.
+  // Authorises the request, and may change only `granted`. If empty, everything is allowed.
   std::function<Task<s3::Result<>>(ObjectRequest&)> admit = {};
   // For a download: the range to be read. The query that finds the object also locates the range.
   std::optional<metadata::WantedBytes> wanted = {};
-  uint64_t trace = 0;        // of a download, as in GetOptions
-  bool revalidates = false;  // a download whose client has a copy, so its bytes are not guessed
+  uint64_t trace = 0;        // a download's request id, as in GetOptions
+  bool revalidates = false;  // a conditional download, whose bytes are not prefetched
   // The encryption that the request asks for, or the customer's key that it offers.
   s3::Encryption encryption = {};
   // For a part: its multipart upload, if the caller has read it already. That saves a query.
@@ -41,9 +41,9 @@ struct ObjectRequest {
   // After ObjectStore::find(), for GetOptions::location; it may be absent.
   std::optional<metadata::FileLocation> location = {};
 
-  // Set by the store.
+  // The ObjectStore sets this once the request is authorised.
   bool admitted = false;
-  std::optional<std::optional<metadata::ObjectVersion>> seen = {};  // by ObjectStore::look()
+  std::optional<std::optional<metadata::ObjectVersion>> seen = {};  // set by ObjectStore::look()
 };
 
 }  // namespace dogfs::nodes

@@ -5,8 +5,8 @@
 // time.
 //
 // Calls that take an ObjectRequest give the errors of its `admit`, kNoSuchBucket, kInvalidArgument
-// and kKeyTooLongError for a key that cannot be, and kServiceUnavailable, after which a change may
-// or may not have been made. A locked object gives kAccessDenied, and a quota kQuotaExceeded.
+// and kKeyTooLongError for an invalid key, and kServiceUnavailable, after which a change may or may
+// not have been made. A locked object gives kAccessDenied, and a quota kQuotaExceeded.
 //
 // A new object is encrypted as its request asks, or else as its bucket says. That adds the errors
 // of choose_encryption(), and kKmsNotFound.
@@ -31,7 +31,7 @@
 
 namespace dogfs::nodes {
 
-inline constexpr uint64_t kPartBytesMin = 5 * limits::kMiB;  // but for the last part
+inline constexpr uint64_t kPartBytesMin = 5 * limits::kMiB;  // the last part may be smaller
 inline constexpr uint64_t kPartBytesMax = 5 * limits::kGiB;
 
 struct NewObject {
@@ -49,17 +49,17 @@ struct ChangedVersion {
   std::string version;  // "": the bucket never kept versions; else an id, or "null"
   bool delete_marker = false;
   WallTime modified = {};
-  std::string etag = {};                  // of a new object
-  uint64_t length = 0;                    // likewise
-  std::optional<Checksum> checksum = {};  // likewise
-  s3::Encryption encryption = {};         // likewise
+  std::string etag = {};  // this and the fields below are set only for a new object
+  uint64_t length = 0;
+  std::optional<Checksum> checksum = {};
+  s3::Encryption encryption = {};
 };
 
 struct ObjectCopy {
   // The labels of the copy, or a refusal; called once for each version of the source that is
   // tried. The source's checksum, and its ETag and parts, stay unless these have their own.
   std::function<Task<s3::Result<Labels>>(metadata::ObjectVersion source)> labels;
-  metadata::ObjectConditions conditions = {};  // of the target
+  metadata::ObjectConditions conditions = {};  // preconditions on the target object
   bool move = false;                           // the source is deleted in the same entry
   // The copy keeps the encryption key of its source, and the request need not send that key. Else
   // the copy is encrypted like any new object. A copy that gets a new key is read and written, and
@@ -77,19 +77,19 @@ struct ObjectDeletion {
   metadata::ObjectConditions conditions = {};
   bool bypass_governance = false;
   std::string marker = {};                // for imports: the id of the delete marker
-  std::optional<WallTime> modified = {};  // likewise: its time
+  std::optional<WallTime> modified = {};  // for imports: the time of the delete marker
 };
 
 struct LabelChanges {
   std::vector<metadata::LabelChange> labels = {};
-  bool replace_tags = false;                       // all tags go before the changes are made
-  std::optional<std::string> encryption_key = {};  // of a bucket, as of metadata::ChangeBucket
+  bool replace_tags = false;  // removes all tags before the changes are applied
+  std::optional<std::string> encryption_key = {};  // for a bucket, as in metadata::ChangeBucket
 };
 
 struct Completion {
   std::vector<s3::CompletedPart> parts;
   metadata::ObjectConditions conditions = {};
-  // What the client says of the whole object: kBadDigest or kInvalidRequest if it is wrong.
+  // The client's values for the whole object. A mismatch gives kBadDigest or kInvalidRequest.
   std::optional<Checksum> checksum = {};
   std::string checksum_type = {};
   std::optional<uint64_t> length = {};
@@ -112,7 +112,7 @@ class ObjectStore {
   // Authorises the request by the bucket's cached settings; a refusal is confirmed by the newest
   // settings. Every other call does this first, unless the request is authorised already.
   Task<s3::Result<>> admit(ObjectRequest& request);
-  // The same by the newest settings: for requests that only read `request.bucket`.
+  // Authorises by the bucket's newest settings, for requests that only read `request.bucket`.
   Task<s3::Result<>> admit_afresh(ObjectRequest& request);
   // For `admit`: the version that the request names, or the latest, which may be a delete marker.
   // That version becomes a precondition of the operation. `admit` must pass on this call's errors.
@@ -127,13 +127,13 @@ class ObjectStore {
 
   // The newest settings of the bucket, read from the cluster.
   Task<s3::Result<BucketPointer>> bucket(std::string name);
-  // Sorted by name. Of its settings, each bucket has only the ACL.
+  // A page of buckets, sorted by name. The ACL is the only setting that is filled in.
   struct BucketPage {
     std::vector<Bucket> buckets;
-    std::string next;  // the next `after`; empty behind the last page
+    std::string next;  // the `after` for the next page; empty on the last page
   };
   Task<s3::Result<BucketPage>> list_buckets(std::string after);
-  // kBucketAlreadyExists.
+  // Returns kBucketAlreadyExists if the name is taken.
   Task<s3::Result<>> create_bucket(std::string name, Labels labels);
   // `changes` is called after each `admit`. kInvalidBucketState: object lock without versioning.
   using BucketChanges = std::function<LabelChanges()>;
@@ -148,12 +148,12 @@ class ObjectStore {
   // The named version, or the latest; either may be a delete marker. kNoSuchKey, kNoSuchVersion.
   // A second call with the same request reads the version again.
   Task<s3::Result<metadata::ObjectVersion>> find(ObjectRequest& request, bool with_parts = false);
-  // Bytes of the version that find() gave for the request, to their end, whatever replaces it
+  // Reads bytes of the version that find() gave for the request, to their end, whatever replaces it
   // meanwhile. kNotFound: it was gone or changed before the first byte, so find() again. Other
   // errors as of Client::get().
   Task<Result<GetResult>> read(ObjectRequest& request, metadata::ObjectVersion object,
                                PacedSink& sink, GetOptions range);
-  // An empty page for a limit of 0.
+  // Lists keys or versions. A limit of 0 gives an empty page.
   Task<s3::Result<metadata::KeyListing>> list(ObjectRequest& request, metadata::KeyRange range,
                                               bool versions, bool with_tags = false);
 
@@ -164,7 +164,7 @@ class ObjectStore {
   Task<s3::Result<ChangedVersion>> copy(ObjectRequest& from, ObjectRequest& to, ObjectCopy how);
   // A missing key or version is no error.
   Task<s3::Result<ChangedVersion>> remove(ObjectRequest& request, ObjectDeletion how = {});
-  // Tags, ACL and lock; `changes` is called after each `admit`. kNoSuchKey, kNoSuchVersion;
+  // Changes tags, ACL and lock; `changes` is called after each `admit`. kNoSuchKey, kNoSuchVersion;
   // kMethodNotAllowed: a delete marker; kInvalidRequest: a lock in a bucket without object lock.
   using ObjectChanges = std::function<LabelChanges()>;
   Task<s3::Result<ChangedVersion>> change(ObjectRequest& request, ObjectChanges changes);
@@ -199,13 +199,13 @@ class ObjectStore {
     ObjectRequest& to;
     const ObjectCopy& how;
     metadata::ObjectVersion source;
-    Labels labels;  // of the copy
+    Labels labels;  // the labels that the copy gets
   };
 
   Task<s3::Result<>> decide(ObjectRequest& request, bool afresh);
-  // Also refuses a key that cannot be, and a lock that the bucket does not allow.
+  // Like admit(), but also refuses an invalid key, and a lock that the bucket does not allow.
   Task<s3::Result<>> admit_labels(ObjectRequest& request, Labels labels);
-  // The same for a new object, with the encryption that it gets.
+  // Like admit_labels(), for a new object. Returns the encryption that the object gets.
   Task<s3::Result<s3::Encryption>> admit_new(ObjectRequest& request, Labels labels,
                                              s3::Encryption asked);
   Task<s3::Result<>> recover(ObjectRequest& request, metadata::ObjectOutcome outcome, int attempt);
@@ -222,7 +222,7 @@ class ObjectStore {
   Task<s3::Result<ChangedVersion>> find_completed(ObjectRequest& request, std::string upload,
                                                   std::string etag);
 
-  // In object_store_snapshots.cc.
+  // These two are defined in object_store_snapshots.cc.
   Task<s3::Result<BucketPointer>> bucket_or_snapshot(ObjectRequest& request);
   Task<s3::Result<>> check_hides_no_snapshot(std::string name);
 
@@ -238,7 +238,7 @@ class ObjectStore {
   SnapshotViews views_{client_};
   Md5Streams md5_;
   std::map<std::string, BucketPointer> buckets_;  // settings by name, as last read
-  size_t bucket_bytes_ = 0;                       // of the labels in buckets_
+  size_t bucket_bytes_ = 0;                       // total size of the labels in buckets_
 };
 
 }  // namespace dogfs::nodes

@@ -56,7 +56,7 @@ Task<s3::Result<metadata::ObjectVersion>> ObjectStore::find(ObjectRequest& reque
     if (request.location) reads.last_places.remember(name, *request.location, reads.env.now());
     if (request.wanted && !request.location) reads.last_places.forget(name);
   }
-  request.admitted = false;  // the next call looks again
+  request.admitted = false;  // the next call looks the object up again
   if (*request.seen) co_return **request.seen;
   co_return std::unexpected(refusal_of(request.version.empty()
                                            ? metadata::ObjectOutcome::kNoSuchKey

@@ -104,7 +104,7 @@ class ObjectStore::Put {
     return chosen_.kind == s3::EncryptionKind::kKms ? translate_with_key(error) : translate(error);
   }
 
-  // After the body was read, like labels().
+  // Valid only after the whole body was read, like labels().
   std::string etag() const {
     return find_label(object_.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel)
         .value_or(keyed_etag(body_.md5(), chosen_, salt_));
@@ -133,11 +133,11 @@ class ObjectStore::Put {
   ObjectStore& store_;
   ObjectRequest& request_;
   ObjectBody& body_;
-  const metadata::ObjectWrite write_;  // without its name
+  const metadata::ObjectWrite write_;  // write() fills in its name
   const NewObject object_;
   const s3::Encryption asked_;
   s3::Encryption chosen_;
-  std::string salt_;                     // of a keyed ETag
+  std::string salt_;                     // the salt of a keyed ETag
   std::unique_ptr<PendingPut> pending_;  // the bytes, encrypted as `chosen_` says
 };
 

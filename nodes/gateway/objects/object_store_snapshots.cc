@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view kSnapshotInfix = "--snap-";
 
-// The settings are today's, if the bucket is still the same directory.
+// Uses the bucket's current settings, if the bucket is still the same directory.
 Task<Result<BucketPointer>> bucket_in_snapshot(SnapshotViews& views, std::string name,
                                                std::string snapshot_name) {
   const std::string path = '/' + name;
@@ -59,7 +59,7 @@ Task<s3::Result<BucketPointer>> ObjectStore::bucket_or_snapshot(ObjectRequest& r
   co_return translate(found);
 }
 
-// Otherwise any user could pass a bucket off as the snapshot of another user's bucket.
+// Refuses a name that hides a snapshot, or a user could fake the snapshot of another user's bucket.
 Task<s3::Result<>> ObjectStore::check_hides_no_snapshot(std::string name) {
   const size_t infix = name.rfind(kSnapshotInfix);
   if (infix == std::string::npos || co_await bucket(name)) co_return s3::Result<>();

@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Room that a completion leaves for the tags, the ACL and the lock that the object may get later.
+// Space that a completion leaves for the tags, the ACL and the lock that the object may get later.
 constexpr size_t kSpareLabelBytes = 2 * limits::kKiB;
 constexpr size_t kSpareObjectLabelBytes = 32 * limits::kKiB;
 
@@ -151,7 +151,7 @@ Task<s3::Result<ChangedVersion>> ObjectStore::complete_upload(ObjectRequest& req
     const auto parts = co_await list_parts(request, upload, 0, limits::kPartsMax);
     if (!parts && parts.error().code == s3::ErrorCode::kNoSuchUpload) break;
     CO_TRY_VOID(parts);
-    // As in S3, only checksums need the key.
+    // As in S3, a completion needs the customer's key only for checksums.
     const bool needs_key = checksum_kind_of(parts->upload) || completion.checksum;
     CO_TRY_VOID(check_offered_key(parts->upload, request.encryption, needs_key));
     const bool old = is_on_old_cluster(*request.bucket);

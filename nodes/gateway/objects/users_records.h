@@ -22,17 +22,17 @@ struct UsersRecord {
 
 class UsersRecords {
  public:
-  explicit UsersRecords(Client& client) : client_(client) {}  // outlives it
+  explicit UsersRecords(Client& client) : client_(client) {}  // `client` must outlive this object
 
-  // kNotFound.
+  // Returns kNotFound if there is no such record.
   Task<Result<UsersRecord>> read(std::string kind, std::string name);
-  // All of a kind, by name.
+  // Returns all records of a kind, sorted by name.
   Task<Result<std::vector<UsersRecord>>> list(std::string kind);
-  // kExists.
+  // Returns kExists if the name is taken.
   Task<Result<void>> add(std::string kind, UsersRecord record);
-  // kPrecondition: somebody else changed it meanwhile.
+  // Returns kPrecondition if the record has changed since it was read.
   Task<Result<void>> replace(std::string kind, UsersRecord record);
-  // kNotFound.
+  // Returns kNotFound if there is no such record.
   Task<Result<void>> remove(std::string kind, std::string name);
 
  private:

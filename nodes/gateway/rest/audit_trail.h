@@ -11,7 +11,7 @@
 
 namespace dogfs::nodes {
 
-// An answered request belongs in the audit log: a change, or a read that was denied.
+// Whether an answered request belongs in the audit log: a change, or a read that was denied.
 bool is_audited(const HttpRequest& request);
 
 class AuditTrail {
@@ -24,14 +24,14 @@ class AuditTrail {
     RequestNote note;
   };
   struct Query {
-    uint64_t before = UINT64_MAX;  // a record's number
-    std::string text;              // within the user, action, path or detail
+    uint64_t before = UINT64_MAX;  // return only records with a lower number
+    std::string text;              // searched for in the user, action, path and detail
     size_t limit = 0;
   };
 
-  // Keeps an answered request if it is audited. The oldest records make room.
+  // Stores an answered request if it is audited. Drops the oldest records when the trail is full.
   void add(const HttpRequest& request, WallTime now);
-  // The newest first.
+  // Returns the matching records, newest first.
   std::vector<Record> find(const Query& query) const;
 
  private:

@@ -15,7 +15,7 @@ namespace {
 
 using nlohmann::json;
 
-// In the order of the label's digits.
+// The members of the public access block, in the order of the digits in its label.
 constexpr std::array kBlockMembers = {"block_public_acls", "ignore_public_acls",
                                       "block_public_policy", "restrict_public_buckets"};
 
@@ -178,7 +178,7 @@ Task<Result<void>> set_bucket_tags(RestCall& call) {
   CO_TRY(change, co_await begin_change(call, "s3:PutBucketTagging"));
   if (!change.body.contains("tags"))
     co_return fail(Code::kInvalid, R"(give "tags", as in {{"team": "red"}}; {{}} removes all)");
-  std::string header;  // as x-amz-tagging has them
+  std::string header;  // the tags in the format of x-amz-tagging
   for (const auto& [name, value] : change.body["tags"].items())
     header += fmt::format("{}{}={}", header.empty() ? "" : "&", http::percent_encode(name),
                           http::percent_encode(value.get<std::string>()));

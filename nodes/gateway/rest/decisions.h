@@ -1,6 +1,6 @@
 #pragma once
-// The questions that the REST API puts to Access: each has the action and the facts of the S3
-// request that would do the same. The call outlives every ObjectRequest that is made here.
+// The access checks of the REST API: each has the action and the facts of the S3 request that would
+// do the same. The call outlives every ObjectRequest that is made here.
 
 #include <string>
 
@@ -10,10 +10,10 @@ namespace dogfs::nodes::rest {
 
 enum class Subject : uint8_t { kPresentObject, kNewObject };
 
-// Within ObjectRequest::admit. A refusal names the caller, the path and the action.
+// Call within ObjectRequest::admit. A refusal names the caller, the path and the action.
 Task<s3::Result<>> check_action(RestCall& call, std::string action, ObjectRequest& request,
                                 AccessFacts facts, Subject subject = Subject::kPresentObject);
-// The same as a question, for a request whose `bucket` is set. A missing object counts as refused.
+// Like check_action(), as a bool. `request.bucket` must be set. A missing object gives false.
 Task<Result<bool>> allows(RestCall& call, std::string action, ObjectRequest& request);
 // Whether the action would be allowed for an object with these labels, whatever is at its key now.
 Task<Result<bool>> would_allow(RestCall& call, std::string action, ObjectRequest request,
@@ -22,7 +22,7 @@ Task<Result<bool>> would_allow(RestCall& call, std::string action, ObjectRequest
 // A request that needs one action. An empty key means the bucket.
 ObjectRequest request_for(RestCall& call, BucketKey object, std::string action);
 ObjectRequest request_for(RestCall& call, BucketKey object, std::string action, AccessFacts facts);
-// A request that makes an object or a multipart upload with these labels, owned as S3 has it.
+// A request that makes an object or a multipart upload with these labels, with S3's ownership.
 ObjectRequest creation_request(RestCall& call, BucketKey object, const Labels& labels,
                                AccessFacts facts);
 // The facts of a request that makes an object in one step. `conditions` are as the store gets them.

@@ -33,12 +33,12 @@ class GatewayRecords {
   GatewayRecords& operator=(const GatewayRecords&) = delete;
 
   void add(const HttpRequest& request, Duration took, WallTime now);
-  // Replaces what this thread has told before.
+  // Stores this thread's statistics, replacing its previous report.
   void tell(uint32_t thread, const ThreadFigures& figures);
 
   RequestTotals totals();
   std::vector<AuditTrail::Record> audited(const AuditTrail::Query& query);
-  // The sums of all threads.
+  // Adds the metrics, summed over all threads.
   void describe(Metrics& metrics);
 
   void set_paths(DataPaths paths);
@@ -55,7 +55,7 @@ class GatewayRecords {
   class Locked;
 
   std::map<std::string, RequestCounts> answered_;             // by operation
-  std::map<std::pair<std::string, int>, uint64_t> statuses_;  // likewise
+  std::map<std::pair<std::string, int>, uint64_t> statuses_;  // counts by operation and HTTP status
   RequestTotals totals_;
   AuditTrail audit_;
   std::map<uint32_t, ThreadFigures> threads_;

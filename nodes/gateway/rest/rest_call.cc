@@ -12,8 +12,8 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kJsonBytesMax = 512 * limits::kKiB;  // the ETags of 10,000 parts
-constexpr size_t kLogInBytesMax = 4 * limits::kKiB;   // anybody may send it
+constexpr size_t kJsonBytesMax = 512 * limits::kKiB;  // enough for the ETags of 10,000 parts
+constexpr size_t kLogInBytesMax = 4 * limits::kKiB;   // small, because anybody may send a login
 constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
 
 // The members of a body that the audit log may have: never a secret.

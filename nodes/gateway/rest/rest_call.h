@@ -32,17 +32,17 @@ struct RestCall {
   IdentityProvider& provider;
   GatewayRecords& records;
   HttpExchange& exchange;
-  std::string region;       // of presigned URLs
-  std::string cookie_name;  // of sessions
+  std::string region;       // the S3 region for presigned URLs
+  std::string cookie_name;  // the name of the session cookie
   http::Query query = {};
-  std::string path = {};    // behind the name of a route that ends with "/*"
-  Caller caller = {};       // who asks
-  std::string secret = {};  // of the caller's access key
+  std::string path = {};  // the part of the URL that a route's trailing "/*" matches
+  Caller caller = {};
+  std::string secret = {};  // the secret of the caller's access key
   WebSession session = {};
   std::string payload = {};                  // x-amz-content-sha256 of a signed request
   std::optional<int64_t> presigned_at = {};  // in seconds since 1970
-  std::string_view actions = {};             // of the route
-  RestInput input = {};                      // of the route
+  std::string_view actions = {};             // the policy actions that the route names
+  RestInput input = {};  // the parameters, members and headers that the route accepts
   int error_status = 0;  // if set: instead of the status that an error's code implies
   std::optional<LoginWay> failed_login = {};  // the error is about wrong credentials
 
@@ -66,7 +66,7 @@ struct RestCall {
   Task<Result<void>> answer(nlohmann::json body, http::Headers headers = {});
   // The bytes of files are not compared with a signed digest, so they must not claim one. kInvalid.
   Result<void> check_body_unsigned() const;
-  // kTooLarge.
+  // Reads the whole body. Returns kTooLarge if it exceeds `most` bytes.
   Task<Result<std::string>> read_body(size_t most);
   // The body of the request, an object with the members that the route understands. kInvalid,
   // kTooLarge, kUnsupported.
@@ -76,7 +76,7 @@ struct RestCall {
 // A member of the body that read_json() gave. kInvalid: it is missing, or not a string.
 Result<std::string> text_of(const nlohmann::json& body, const char* name);
 bool flag_of(const nlohmann::json& body, const char* name);
-// Absent if the member is. kInvalid: it is not a whole number from 0 to `most`.
+// Returns nothing if the member is missing. kInvalid: it is not an integer from 0 to `most`.
 Result<std::optional<uint64_t>> number_of(const nlohmann::json& body, const char* name,
                                           uint64_t most);
 

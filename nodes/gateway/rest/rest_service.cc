@@ -36,7 +36,7 @@ int status_of(Code code) {
 
 Task<> answer_error(HttpExchange& exchange, Error error, int status) {
   exchange.request().note->error = code_name(error.code);
-  if (exchange.answered()) co_return;  // the answer breaks off, which tells the client as much
+  if (exchange.answered()) co_return;  // the truncated response tells the client of the error
   const nlohmann::json body = {
       {"error", {{"code", code_name(error.code)}, {"message", error.message}}}};
   HttpResponse response{.status = status, .headers = {}};

@@ -17,7 +17,7 @@ struct RestOptions {
 
 class RestService {
  public:
-  // All but the options outlive it.
+  // All arguments but `options` must outlive the service.
   RestService(Env& env, Client& client, GroupAdmin& admin, ObjectStore& objects, Access& access,
               IdentityProvider& provider, GatewayRecords& records, const RestOptions& options);
 

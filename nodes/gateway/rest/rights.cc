@@ -1,5 +1,5 @@
 // The actions that the caller has at a path, so that a page can offer only those. The answer is a
-// hint: each request is judged again.
+// hint: each request is authorised again.
 
 #include <array>
 
@@ -18,7 +18,7 @@ struct Right {
   const char* name;
   const char* action;
   Scope scope;
-  bool outside_buckets = false;  // the root key has it there, too
+  bool outside_buckets = false;  // the root key also has this right outside buckets
 };
 constexpr auto kRights = std::to_array<Right>({
     {"list", "s3:ListBucket", Scope::kListing, true},
@@ -47,7 +47,7 @@ struct AskedPlace {
   BucketPointer bucket;
   std::string prefix;
   std::string key;
-  Labels labels;  // of the object, if there is one
+  Labels labels;  // the object's labels, if it exists
 };
 
 Task<Result<bool>> has_right(RestCall& call, AskedPlace place, Right right) {
@@ -64,7 +64,7 @@ Task<Result<bool>> has_right(RestCall& call, AskedPlace place, Right right) {
   co_return co_await would_allow(call, right.action, std::move(request), place.labels);
 }
 
-// Absent: the path is in no bucket.
+// Returns nothing if the path is in no bucket.
 Task<Result<std::optional<AskedPlace>>> asked_place(RestCall& call, std::string path) {
   const bool named_folder = path.size() > 1 && path.ends_with('/');
   if (named_folder) path.pop_back();

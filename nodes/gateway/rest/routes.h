@@ -10,21 +10,22 @@
 
 namespace dogfs::nodes::rest {
 
-// In place of actions: the route needs no login.
+// A value of Route::actions for routes that need no login.
 inline constexpr std::string_view kAnybody = "anybody";
 
 struct Route {
   std::string_view method;
-  std::string_view path;  // behind /api/v1/; with "/*" at its end also all paths below
+  std::string_view path;  // relative to /api/v1/; a trailing "/*" matches all paths below
   RestHandler handler;
-  // With spaces between them. The service demands each "admin:" action. The handler asks for the
-  // "s3:" actions where it knows bucket and key, and is refused any that is not named here.
-  // When a request names a version, the action for versions counts instead (auth/access.h).
+  // The route's policy actions, separated by spaces. The service demands each "admin:" action. The
+  // handler asks for the "s3:" actions where it knows bucket and key, and is refused any that is
+  // not named here. When a request names a version, the action for versions counts instead
+  // (auth/access.h).
   std::string_view actions = {};
-  RestInput input = {};  // of routes that write
+  RestInput input = {};  // the accepted input; checked only for routes that write
 };
 
-// HEAD takes the route of GET. Null: there is none.
+// Returns null if no route matches. HEAD uses the route of GET.
 const Route* find_route(std::string_view method, std::string_view path);
 // For the header Allow: "GET, HEAD, PUT". Empty: no route has this path.
 std::string methods_at(std::string_view path);

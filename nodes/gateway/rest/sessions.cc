@@ -15,7 +15,7 @@ namespace dogfs::nodes::rest {
 namespace {
 
 constexpr std::string_view kBearer = "bearer ";
-// No form of another site can send it.
+// Guards against CSRF: no form of another site can send this header.
 constexpr std::string_view kConsoleHeader = "x-dogfs-console";
 constexpr int64_t kSsoLoginSeconds = 900;
 constexpr size_t kCookieBytesMax = 4000;  // browsers drop longer cookies
@@ -36,7 +36,7 @@ nlohmann::json session_json(const RestCall& call) {
 
 bool is_https(const RestCall& call) { return call.origin().starts_with("https:"); }
 
-// With the prefix, browsers let neither another host of the domain nor plain HTTP plant a login.
+// With __Host-, browsers let neither another host of the domain nor plain HTTP plant a login.
 std::string console_cookie(const RestCall& call) {
   return fmt::format("{}{}", is_https(call) ? "__Host-" : "", call.cookie_name);
 }
@@ -72,7 +72,7 @@ Result<T> counting_failure(RestCall& call, s3::Result<T> result) {
   return from_s3(std::move(result));
 }
 
-// A key that was removed opens nothing any more.
+// The access key is looked up each time, so removing it ends its sessions.
 Task<Result<void>> check_token(RestCall& call, std::string token) {
   CO_TRY(session, read_session(token));
   CO_TRY(holder, counting_failure(call, co_await call.access.find_key(session.access_key,

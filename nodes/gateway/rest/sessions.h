@@ -1,5 +1,5 @@
 #pragma once
-// Who sent a request to the REST API: told by a token, by the console's cookie, or by a signature.
+// Authenticates a request to the REST API by a token, by the console's cookie, or by a signature.
 // Nothing is kept between requests (auth/session.h). A plain coroutine; the handlers for logging in
 // and out are beside it.
 

@@ -47,7 +47,7 @@ Result<void> check_may_make_keys(const RestCall& call) {
               "in with an access key");
 }
 
-// Absent: never.
+// Returns nothing if the key should never expire.
 Result<std::optional<int64_t>> asked_expiry(const RestCall& call, const json& body) {
   TRY(seconds, number_of(body, "seconds", UINT32_MAX));
   if (!seconds) return std::nullopt;

@@ -15,7 +15,7 @@ constexpr std::array<std::string_view, 4> kRequestKeys = {
 
 KeyValue unless_empty(std::string_view text) { return text.empty() ? KeyValue() : KeyValue(text); }
 
-// In milliseconds. A link that does not tell its age counts as older than any limit.
+// The signature's age in milliseconds. A URL without a signing time counts as older than any limit.
 KeyValue signature_age(const S3Call& call) {
   if (call.signature.version.empty()) return std::nullopt;
   const int64_t now = call.access.signers_now().nanoseconds / 1'000'000;

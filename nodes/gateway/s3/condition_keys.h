@@ -11,7 +11,7 @@ namespace dogfs::nodes::s3api {
 
 // The facts of every request: its connection and its signature.
 AccessFacts request_facts(const S3Call& call);
-// With the keys of the operation's row.
+// Returns request_facts() plus the condition keys that the operation supplies.
 AccessFacts operation_facts(const S3Call& call);
 
 // The names of the keys that operation_facts() can add to those of the connection.

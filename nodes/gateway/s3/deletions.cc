@@ -17,8 +17,8 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-// In each metadata group. They share the syncs of its log. A session has room for the changes of
-// other requests beside them.
+// Concurrent deletions per metadata group, which share the syncs of its log. Half of the session's
+// request limit stays free for other requests.
 constexpr size_t kDeletionsAtOnce = limits::kClientRequestsMax / 2;
 
 s3::Result<ObjectDeletion> deletion_of(const S3Call& call, const s3::DeletedKey& key) {
@@ -64,7 +64,7 @@ Task<> warn_of_plain_version(S3Call& call, std::string key) {
                   "administrator can run: dogfs admin policy PATH --existing");
 }
 
-// Judged as a DeleteObject of that key would be.
+// Each key is authorised like a DeleteObject of that key.
 Task<s3::Result<ChangedVersion>> delete_listed(S3Call& call, s3::DeletedKey key) {
   if (key.key.empty()) co_return s3::invalid_argument("Key", "", "A key cannot be empty");
   if (!key.version.empty()) CO_TRY_VOID(check_version_id(key.version));
@@ -98,7 +98,7 @@ struct Deletions {
   const std::vector<s3::DeletedKey>& keys;
   std::vector<s3::Result<ChangedVersion>>& results;
   std::vector<size_t> order;  // indexes of `keys`, by key
-  size_t next = 0;            // in `order`
+  size_t next = 0;            // the next position in `order`
 };
 
 // The versions of one key go in the order of the request: each deletion may change the latest.

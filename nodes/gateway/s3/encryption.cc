@@ -1,4 +1,4 @@
-// Also Get, Put and DeleteBucketEncryption.
+// This file also has the handlers of Get, Put and DeleteBucketEncryption.
 
 #include "nodes/gateway/s3/encryption.h"
 

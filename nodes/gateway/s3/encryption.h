@@ -7,7 +7,7 @@
 namespace dogfs::nodes::s3api {
 
 // Sets `call.request.encryption` and `call.source_encryption`. Refuses a customer's key that has
-// crossed a network in plain text. A policy that denies the request speaks before any refusal.
+// crossed a network in plain text. A denial by an access policy takes precedence over these errors.
 Task<Done> read_encryption_headers(S3Call& call);
 void add_encryption_headers(const S3Call& call, const s3::Encryption& encryption);
 

@@ -9,7 +9,7 @@ namespace dogfs::nodes::s3api {
 // Adds the bucket, key or version that the error's code speaks of, unless the error has details.
 s3::Error with_names(s3::Error error, const ObjectRequest& request);
 
-// Only notes the error if the answer has begun.
+// Sends the error response. If a response has already begun, only records the error.
 Task<> answer_error(S3Call& call, s3::Error error);
 
 }  // namespace dogfs::nodes::s3api

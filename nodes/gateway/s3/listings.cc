@@ -11,7 +11,7 @@ namespace {
 using metadata::KeyListing;
 using metadata::ObjectVersion;
 
-// Of the keys of a page as XML has them. With it a listing stays within kListingMemory.
+// The most XML bytes for the keys of one page, so that a listing stays within kListingMemory.
 constexpr size_t kWrittenKeyBytesMax = kListingMemory / 4;
 
 enum class Listed : uint8_t { kObjects, kVersions, kUploads };

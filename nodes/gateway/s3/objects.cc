@@ -52,7 +52,7 @@ Done check_copy_changes(const S3Call& call, const ObjectRequest& source) {
 
 struct CopyPlan {
   CopySource source;
-  Labels asked;  // by the request's headers
+  Labels asked;  // the labels that the request's headers ask for
 };
 
 // Policies can depend on the source's tags, so the read and the write are both authorised with the

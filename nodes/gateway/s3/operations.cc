@@ -85,8 +85,8 @@ constexpr decltype(Operation::keys) kPutKeys = {kWriteKeys, kAclKeys, kTagKeys, 
 constexpr std::string_view kAclHeaders =
     "x-amz-acl x-amz-grant-read x-amz-grant-write x-amz-grant-read-acp x-amz-grant-write-acp "
     "x-amz-grant-full-control";
-// They describe a new object. No object has annotations. Clients repeat these headers with the
-// parts of a multipart upload, send directives without a copy, and send back the tag count, the
+// These headers describe a new object. No object has annotations. Clients repeat these headers with
+// the parts of a multipart upload, send directives without a copy, and send back the tag count, the
 // expiration and the part count when they change an object's metadata. A bucket key saves only
 // calls to Amazon's key service.
 constexpr std::string_view kObjectHeaders =
@@ -97,7 +97,7 @@ constexpr std::string_view kObjectHeaders =
     "x-amz-object-annotation-directive x-amz-tagging-count x-amz-expiration x-amz-mp-parts-count "
     "x-amz-server-side-encryption x-amz-server-side-encryption-aws-kms-key-id "
     "x-amz-server-side-encryption-bucket-key-enabled x-amz-server-side-encryption-customer-*";
-// A read with the first two is refused, with the error of S3.
+// A read that sends one of the first two headers is refused, with the same error as in S3.
 constexpr std::string_view kCustomerKeyHeaders =
     "x-amz-server-side-encryption x-amz-server-side-encryption-aws-kms-key-id "
     "x-amz-server-side-encryption-customer-*";
@@ -106,7 +106,7 @@ constexpr std::string_view kSourceHeaders =
     "x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since "
     "x-amz-source-expected-bucket-owner x-amz-copy-source-server-side-encryption-customer-*";
 constexpr std::string_view kConditionHeaders = "if-match if-none-match";
-// It asks for the status of restores from archives, which no object has.
+// This header asks for the status of restores from archives, which no object has.
 constexpr std::string_view kListHeader = "x-amz-optional-object-attributes=RestoreStatus";
 constexpr std::string_view kReadParameters =
     "versionId partNumber response-cache-control response-content-disposition "
@@ -171,7 +171,7 @@ constexpr auto kOperations = std::to_array<Operation>({
      needs("s3:PutEncryptionConfiguration")},
     {"GetObjectLockConfiguration", kBucket, "GET", "object-lock", get_lock_configuration,
      needs("s3:GetBucketObjectLockConfiguration")},
-    // Amazon, too, no longer asks for the token.
+    // The object lock token is ignored, as Amazon no longer requires it either.
     {"PutObjectLockConfiguration", kBucket, "PUT", "object-lock", put_lock_configuration,
      needs("s3:PutBucketObjectLockConfiguration"), {}, "", {"x-amz-bucket-object-lock-token"}},
     {"ListMultipartUploads", kBucket, "GET", "uploads", list_uploads,
@@ -180,7 +180,7 @@ constexpr auto kOperations = std::to_array<Operation>({
     {"ListObjectVersions", kBucket, "GET", "versions", list_versions,
      needs("s3:ListBucketVersions"), {kListKeys},
      "prefix delimiter encoding-type key-marker version-id-marker max-keys", {kListHeader}},
-    // Its rights are checked for each key.
+    // The rights of DeleteObjects are checked for each key.
     {"DeleteObjects", kBucket, "POST", "delete", delete_objects,
      kDeleteRights, {}, "", {kBypassHeader}},
     {"PostObject", kBucket, "POST", "", post_form,

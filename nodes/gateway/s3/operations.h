@@ -30,7 +30,7 @@ struct Right {
   bool (*needed)(const S3Call& call) = nullptr;  // null: always
 };
 
-// Lists have words with a space between them; there are several lists so that rows can share them.
+// One S3 operation. Its lists are space-separated, and come in parts that operations can share.
 struct Operation {
   std::string_view name;
   Target target;
@@ -38,12 +38,12 @@ struct Operation {
   std::string_view selector;  // the query parameter that names the operation, if there is any
   Task<Done> (*handler)(S3Call& call);
   std::array<Right, 8> rights = {};  // the first action also names the request in logs and metrics
-  std::array<std::string_view, 4> keys = {};  // beside those of every request (condition_keys.h)
+  std::array<std::string_view, 4> keys = {};  // extra condition keys (condition_keys.h)
   // NOLINTNEXTLINE(readability-redundant-member-init): rows may leave the member out
   std::string_view parameters = {};
   std::array<std::string_view, 4> headers = {};
-  bool (*applies)(const S3Call& call) = nullptr;  // a header has to name the operation, too
-  bool signed_request = true;                     // false: the handler finds out who asks
+  bool (*applies)(const S3Call& call) = nullptr;  // if set, a header must also select the operation
+  bool signed_request = true;  // false: the handler authenticates the caller itself
 };
 
 std::span<const Operation> operations();

@@ -29,10 +29,10 @@ constexpr std::string_view kOverridePrefix = "response-";
 struct Selection {
   HttpResponse response;
   http::ByteRange bytes;
-  std::optional<Checksum> checksum;  // of these bytes; a range has none
+  std::optional<Checksum> checksum;  // the checksum of these bytes; a range has none
 };
 
-// Otherwise any link could turn a public text into a page.
+// Anonymous reads may not override headers, or any link could turn a public text into a web page.
 Done check_overrides(const S3Call& call) {
   const bool asks = std::ranges::any_of(
       call.query, [](const auto& item) { return item.first.starts_with(kOverridePrefix); });
@@ -52,7 +52,7 @@ http::Headers object_headers(const S3Call& call, const ObjectVersion& object) {
   return headers;
 }
 
-// RFC 9110, 15.4.5.
+// A 304 response keeps only the headers of RFC 9110, 15.4.5.
 HttpResponse not_modified(const http::Headers& headers) {
   HttpResponse response{.status = 304, .headers = {}};
   for (const std::string_view name :
@@ -156,7 +156,7 @@ Task<s3::Result<Reading>> begin_reading(S3Call& call) {
   CO_TRY_VOID(check_overrides(call));
   CO_TRY(object, co_await find_object(call, call.has("partNumber")));
   const Done unlocked = unlock_object(call, object);
-  // A part that does not exist is told before a wrong key.
+  // A missing part is reported in preference to a wrong customer key.
   if (Selection part; !unlocked && call.has("partNumber"))
     CO_TRY_VOID(select_part(call, object, part));
   CO_TRY_VOID(unlocked);
@@ -194,7 +194,7 @@ Done write_object_parts(const S3Call& call, s3::XmlWriter& xml, const ObjectPart
   return {};
 }
 
-// In lower case.
+// Returns the requested attribute names in lower case.
 s3::Result<std::vector<std::string>> asked_attributes(const S3Call& call) {
   constexpr std::string_view kHeader = "x-amz-object-attributes";
   constexpr std::array<std::string_view, 5> kKnown = {"etag", "checksum", "objectparts",
@@ -215,7 +215,7 @@ Task<s3::Result<ObjectVersion>> find_object(S3Call& call, bool with_parts) {
   if (with_parts) CO_TRY_VOID(co_await call.reserve(kListingMemory));
   auto found = co_await call.objects.find(call.request, with_parts);
   if (!found && found.error().code == ErrorCode::kNoSuchKey) {
-    // Access may have met the delete marker first.
+    // The access check may have found the delete marker before the lookup did.
     const auto& seen = call.request.seen;
     const bool marker = seen && *seen && (*seen)->delete_marker;
     call.add_header("x-amz-delete-marker", marker ? "true" : "false");

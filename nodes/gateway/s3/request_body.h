@@ -8,7 +8,7 @@
 
 namespace dogfs::nodes::s3api {
 
-// The longest document, but for lists of keys, parts or lifecycle rules (s3::kXmlBytesMax).
+// The size limit of a document, except lists of keys, parts or lifecycle rules (s3::kXmlBytesMax).
 inline constexpr size_t kSettingBytesMax = 128 * limits::kKiB;
 
 // Reads Content-MD5 and the checksum headers.

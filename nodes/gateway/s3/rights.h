@@ -16,13 +16,13 @@ using Admission = std::function<Task<Done>(ObjectRequest& request)>;
 // whatever else depends on the bucket's settings. An earlier decision no longer counts.
 void guard(S3Call& call, Admission further = {});
 
-// The rights on the request's bucket or object, and x-amz-expected-bucket-owner.
+// Checks the rights on the request's bucket or object, and x-amz-expected-bucket-owner.
 Task<Done> check_rights(S3Call& call, ObjectRequest& request, AccessFacts facts);
-// The rights on the source of a copy, and x-amz-source-expected-bucket-owner.
+// Checks the rights on the source of a copy, and x-amz-source-expected-bucket-owner.
 Task<Done> check_source_rights(S3Call& call, ObjectRequest& source);
-// The rights of Subject::kAccount.
+// Checks the rights that concern no bucket (Subject::kAccount).
 Done check_account_rights(const S3Call& call);
-// Whether the answer may tell of `object` what a right of Subject::kShown protects.
+// Whether the response may include the headers of `object` that `action` protects.
 Task<bool> may_show(S3Call& call, std::string action, metadata::ObjectVersion object);
 
 // Refuses a request whose header names another owner than the bucket's.

@@ -10,12 +10,12 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-// Of every operation. Nobody pays for requests. Some clients send their customer key with every
-// request, and all operations on an object's bytes use it.
+// Headers that every operation accepts. Nobody pays for requests. Some clients send their customer
+// key with every request, and all operations on an object's bytes use it.
 constexpr std::string_view kCommonHeaders =
     "x-amz-expected-bucket-owner x-amz-request-payer x-amz-server-side-encryption-customer-key "
     "x-amz-server-side-encryption-customer-algorithm x-amz-server-side-encryption-customer-key-md5";
-// Of every request with a body.
+// Headers that every request with a body may have.
 constexpr std::string_view kBodyHeaders =
     "x-amz-decoded-content-length x-amz-trailer x-amz-sdk-checksum-algorithm "
     "x-amz-checksum-algorithm x-amz-checksum-type x-amz-checksum-crc32 x-amz-checksum-crc32c "

@@ -28,10 +28,10 @@ inline constexpr std::string_view kSignatureV4 = "AWS4-HMAC-SHA256";
 
 // How a request was signed.
 struct Signature {
-  std::string_view version;              // as s3:signatureversion has it; empty: it was not
-  std::string_view place;                // as s3:authType has it
-  std::optional<int64_t> time;           // in seconds; links of version 2 do not tell
-  s3::Authorization authorization = {};  // of version 4; `payload` is always set
+  std::string_view version;              // the value of s3:signatureversion; empty if unsigned
+  std::string_view place;                // the value of s3:authType
+  std::optional<int64_t> time;           // signing time in seconds; absent for SigV2 URLs
+  s3::Authorization authorization = {};  // SigV4 fields; `payload` is always set
   std::string key = {};                  // the signing key, for the chunks of the body
 };
 
@@ -44,7 +44,7 @@ struct S3Call {
   std::string_view region;
 
   http::Query query = {};
-  // With the x-amz-* parameters of a presigned URL. Of a form: its fields.
+  // Includes the x-amz-* parameters of a presigned URL. For a POST form, holds the form's fields.
   http::Headers headers = {};
   s3::Host host = {};
   const Operation* operation = nullptr;
@@ -55,13 +55,13 @@ struct S3Call {
   s3::Encryption source_encryption = {};  // the customer key for the source of a copy
 
   // Facts that the handler reads from headers or the body, before it first calls the store.
-  Labels labels = {};         // that the request asks for: metadata, tags, a lock
-  std::string location = {};  // of a new bucket
+  Labels labels = {};         // the requested metadata, tags and lock
+  std::string location = {};  // the location constraint of a new bucket
 
   const std::string& method() const { return exchange.request().method; }
   const std::string& bucket_name() const { return request.bucket_name; }
   const std::string& key() const { return request.key; }
-  // After a call of the store has succeeded.
+  // Valid only after a call of the ObjectStore has succeeded.
   const Bucket& bucket() const { return *request.bucket; }
   std::string session_token() const { return std::string(headers.get("x-amz-security-token")); }
   int64_t now() const { return env.wall_now().seconds(); }
@@ -74,7 +74,7 @@ struct S3Call {
   s3::Result<uint32_t> number(std::string_view name, uint32_t otherwise) const;
   bool header_is_true(std::string_view name) const;
 
-  // Before the request holds so many bytes in all. kServiceUnavailable.
+  // Grows the request's memory reservation to `bytes`, or returns kServiceUnavailable.
   Task<Done> reserve(uint64_t bytes) const;
 
   // Adds a header to the answer, also if that becomes an error.

@@ -79,7 +79,7 @@ std::optional<http::Query> read_s3_query(const HttpRequest& request) {
   return http::parse_query(escaped);
 }
 
-// Never the whole query: it may hold a signature.
+// Never logs the whole query, because it may hold a signature.
 void note_call(const S3Call& call) {
   RequestNote& note = *call.exchange.request().note;
   note.operation = "s3:Other";

@@ -21,7 +21,7 @@ struct S3Call;
 struct S3Options {
   std::vector<AccessKey> keys;  // the root keys
   std::string region = "us-east-1";
-  // Hosts under which a bucket's name may stand first: "photos.s3.example.org".
+  // The domains for virtual-hosted addressing, as in "photos.s3.example.org".
   std::vector<std::string> domains;
   // Further names of the gateway. Below them, a host that begins with a bucket gets an error.
   std::vector<std::string> own_names = {};
@@ -29,7 +29,7 @@ struct S3Options {
 
 class S3Service {
  public:
-  // All four outlive it.
+  // The four references must outlive the service.
   S3Service(Env& env, Client& client, ObjectStore& objects, Access& access, S3Options options);
 
   Task<> serve(HttpExchange& exchange);

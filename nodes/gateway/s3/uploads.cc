@@ -21,7 +21,7 @@ namespace {
 
 using s3::ErrorCode;
 
-// Of an upload that the root key did not begin: the id of its initiator, empty for anonymous.
+// The id of an upload's initiator, unless that is the root key; empty for an anonymous caller.
 constexpr std::string_view kInitiatorLabel = "s3.initiator";
 
 Labels labels_of_upload(const S3Call& call) {

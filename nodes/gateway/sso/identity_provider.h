@@ -19,9 +19,9 @@ struct SsoOptions {
   SignOnRules rules;
   std::string client_secret;  // empty: a public client
   std::vector<std::string> scopes;
-  std::vector<std::string> audiences;  // beside the client id
+  std::vector<std::string> audiences;  // accepted in addition to the client id
   oidc::ClaimNames claims;
-  std::string label;  // on the console's button; empty: none
+  std::string label;  // the text of the console's login button; empty: none
   ProviderTls tls;
 };
 
@@ -37,14 +37,14 @@ class IdentityProvider {
 
   struct Login {
     std::string seed;      // a secret that the browser keeps until it comes back
-    std::string redirect;  // the URL to which it comes back
+    std::string redirect;  // the URL to which the browser returns
   };
   std::string make_seed();
   // The provider's page for this login.
   Task<Result<std::string>> login_url(Login login);
   Task<Result<oidc::Person>> finish_login(Login login, oidc::AuthorizationAnswer answer);
 
-  // For a token that a program got from the provider by itself.
+  // Verifies a token that a program got from the provider by itself.
   Task<Result<oidc::Person>> accept_token(std::string token);
 
  private:

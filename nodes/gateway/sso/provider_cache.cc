@@ -4,7 +4,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kFetchesApart = 2s;
-// A key that the provider withdrew is refused after the first, or in an outage after the second.
+// A key that the provider withdrew is refused after kFreshFor, or in an outage after kUsableFor.
 constexpr Duration kFreshFor = 300s;
 constexpr Duration kUsableFor = 3600s;
 constexpr Duration kRetryStaleEvery = 60s;

@@ -37,8 +37,8 @@ class ProviderCache {
   ProviderClient& client_;
   const std::string issuer_;
   Pointer published_;
-  std::optional<Instant> attempted_;  // the begin of the last fetch that ended
-  Result<void> outcome_;              // of that fetch
+  std::optional<Instant> attempted_;  // when the last finished fetch began
+  Result<void> outcome_;              // the result of the last finished fetch
   Event idle_;                        // set while no fetch runs
 };
 

@@ -1,6 +1,6 @@
 #pragma once
-// ProviderClient: HTTP requests to the identity provider, each on a connection of its own. Silence,
-// size and the number of connections are bounded, and no redirect is followed. Owned by the
+// ProviderClient: HTTP requests to the identity provider, each on a connection of its own. Idle
+// time, size and the number of connections are bounded, and no redirect is followed. Owned by the
 // IdentityProvider; any number of calls at a time.
 
 #include <functional>
@@ -39,7 +39,7 @@ class ProviderClient {
   Env& env_;
   const ProviderTls tls_;
   size_t running_ = 0;
-  Event ended_;  // of a request
+  Event ended_;  // signalled when a request ends
 };
 
 }  // namespace dogfs::nodes

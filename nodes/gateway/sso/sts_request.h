@@ -31,7 +31,7 @@ std::string_view sts_action_name(StsAction action);
 
 struct StsRequest {
   StsAction action = StsAction::kGetCallerIdentity;
-  std::string token = {};  // the provider's
+  std::string token = {};  // the identity provider's token
   SessionWish wish = {};
 };
 

@@ -161,7 +161,7 @@ Task<StsResult<std::string>> StsService::handle(HttpExchange& exchange) {
                         .value_or(sent.headers.get("x-amz-security-token")));
   CO_TRY(signer, co_await find_signer(exchange, std::move(body), std::move(token)));
   if (request.action == StsAction::kGetCallerIdentity) co_return caller_identity(exchange, signer);
-  // SDKs renew by the announced end, so that must not lie behind the end of the key.
+  // SDKs renew by the announced expiry, so that must not be later than the parent key's expiry.
   if (!signer.caller.root && !signer.caller.temporary()) {
     const auto key = co_await access_.users().find_key(signer.caller.access_key);
     // A key that was removed just now still counts, as for every other request.

@@ -12,7 +12,7 @@ namespace dogfs::nodes {
 
 class StsService {
  public:
-  // All three outlive it.
+  // The arguments must outlive the service.
   StsService(Env& env, Access& access, IdentityProvider& provider)
       : env_(env), access_(access), provider_(provider) {}
 

@@ -20,12 +20,12 @@ struct RootKeyReport {
   ClusterId cluster{};
   bool refused = false;  // the cluster requires a key that the caller lacks; the rest is empty
   uint32_t cluster_version = 0;
-  std::optional<trust::Fingerprint> authority{};  // nothing: the cluster is open
-  trust::RootKeys trusted{};                      // as the state of trust lists them
-  trust::RootKeys recorded{};                     // as the record in /.users lists them
+  std::optional<trust::Fingerprint> authority{};  // absent if the cluster runs without security
+  trust::RootKeys trusted{};                      // the root keys in the trust state
+  trust::RootKeys recorded{};                     // the root keys in the record in /.users
   std::map<Address, crypto::Key> gateways{};      // the running gateways, with their root keys
-  bool heard_all = false;                         // else the leader is new, and may miss gateways
-  std::optional<bool> withdraw{};  // to a gateway that is cut off, if the leader can tell
+  bool heard_all = false;          // false: the leader is new, and may not know all gateways
+  std::optional<bool> withdraw{};  // whether a cut-off gateway should go unready, if known
 
   // Empty for an open cluster whose root key was never replaced.
   const trust::RootKeys& keys() const { return authority ? trusted : recorded; }
@@ -38,9 +38,10 @@ class RootKeyCalls {
                Duration limit = waits::kOperation)
       : rpc_(rpc), calls_(env, rpc, std::move(options)), limit_(limit) {}
 
-  // kDenied in place of a report that says `refused`.
+  // Returns kDenied instead of a report with `refused` set.
   Task<Result<RootKeyReport>> report();
-  // For a gateway. The report lists no gateways. `cut_off`: it reaches no chunk server.
+  // Announces a gateway's root key. The report lists no gateways. `cut_off`: the gateway reaches no
+  // chunk server.
   Task<Result<RootKeyReport>> announce(crypto::Key key, uint16_t port, bool cut_off = false);
   // These change the state of trust. kPrecondition: the current root key has changed meanwhile.
   Task<Result<void>> replace(RootKeyReport seen, std::string access_key, std::string secret);

@@ -14,7 +14,7 @@ Result<void> check_replaceable(const RootKeyReport& report, const AccessKey& nex
 
 class RootKeyChange {
  public:
-  // `client` and `calls` outlive it.
+  // `client` and `calls` must outlive this object.
   RootKeyChange(Env& env, Client& client, RootKeyCalls& calls)
       : env_(env), client_(client), calls_(calls) {}
 

@@ -1,6 +1,6 @@
 #pragma once
 // RootKeyWatch: tells the metadata leader which root key a gateway has, and learns whether that key
-// counts. Doubts go to the log. Owned by the gateway; one thread.
+// is valid. If that is uncertain, it logs a warning. Owned by the gateway; one thread.
 
 #include <functional>
 #include <utility>
@@ -16,7 +16,7 @@ class RootKeyWatch {
   RootKeyWatch(Env& env, Client& client, rpc::Client& rpc, std::vector<Address> servers,
                const AccessKey& root, uint16_t port);
 
-  // Asks once, briefly. False: no leader answered. kDenied: the gateway must not serve.
+  // Checks the root key once. False: no leader answered in time. kDenied: the gateway must stop.
   Task<Result<bool>> check();
   // Repeats check(), and returns only with its kDenied.
   Task<Result<void>> run();

@@ -8,7 +8,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr int kSecretWritesMax = 16;  // attempts, when others write concurrently
+constexpr int kSecretWritesMax = 16;  // attempts to store a secret while others write concurrently
 
 // The text that a stored secret is bound to.
 std::string owner_of_secret(std::string_view key, const StoredKey& stored) {

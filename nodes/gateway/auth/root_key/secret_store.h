@@ -26,11 +26,11 @@ class SecretStore {
   // For a caller without a root key: the keys to seal secrets for while the cluster records none.
   void assume(trust::RootKeys keys) { assumed_ = std::move(keys); }
 
-  // Nothing: the secret is not stored for this root key.
+  // Decrypts the secret. Returns nothing if it is not stored for this root key.
   std::optional<std::string> open(std::string_view id, const StoredKey& stored) const;
   // The record of a key from another cluster, with its secret stored for this root key alone.
   StoredKey adopted(const AccessKey& key, StoredKey stored) const;
-  // Adds the record of a new key. kExists; kPrecondition: this root key does not count.
+  // Adds the record of a new key. kExists; kPrecondition: this root key is not valid.
   Task<Result<void>> add(AccessKey key, StoredKey stored);
 
   struct Survey {
@@ -40,7 +40,7 @@ class SecretStore {
   };
   // A secret that the root key `other` opens counts as readable, too.
   Task<Result<Survey>> survey(const SecretStore* other = nullptr);
-  // Changes the record of root keys; `change` is called again when somebody else was faster.
+  // Changes the record of root keys; `change` is called again after a concurrent change.
   Task<Result<void>> change_root_keys(std::function<Result<void>(trust::RootKeys&)> change);
   // Stores each secret that this root key opens for the recorded root keys, and for no other.
   Task<Result<void>> store_all_anew();

@@ -35,7 +35,7 @@ class OldCluster {
   using Changed = Task<Result<metadata::ObjectChanged>>;
   using Outcome = metadata::ObjectOutcome;
 
-  // How a file takes the place of the current version.
+  // Describes how a new file replaces an object's current version.
   struct Write {
     std::string path;
     metadata::PublishCondition condition = metadata::PublishCondition::kOverwrite;
@@ -84,7 +84,7 @@ class OldCluster {
   Env& env_;
   Client& client_;
   const BucketPointer bucket_;
-  const std::string path_;  // of the bucket
+  const std::string path_;  // the bucket's directory
 };
 
 }  // namespace dogfs::nodes

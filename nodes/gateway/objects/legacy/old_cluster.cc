@@ -45,7 +45,7 @@ metadata::SetAttributes make_implied(std::string directory) {
 struct PrunedLevel {
   std::string path;
   size_t below = 0;     // levels that are removed with it
-  bool passed = false;  // the latest step
+  bool passed = false;  // whether the latest step succeeded for this level
 };
 using PruneStep = Task<> (*)(Env&, Client&, PrunedLevel&);
 
@@ -342,7 +342,7 @@ OldCluster::Changed OldCluster::apply(metadata::DeleteObject operation) {
   }
   if (operation.name.version.empty()) co_return co_await delete_current(operation, found.object);
   if (found.object) co_return co_await delete_version(operation, *found.object);
-  // The request may repeat one that was cut off.
+  // The request may be the retry of an interrupted deletion, so finish that deletion's work.
   CO_TRY_VOID(co_await uncover(operation.name.key));
   co_return ObjectChanged{.version = operation.name.version};
 }

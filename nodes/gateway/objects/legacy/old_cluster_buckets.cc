@@ -65,7 +65,7 @@ Task<Result<void>> OldCluster::relabel(std::string path, metadata::Labels old,
   co_return Result<void>();
 }
 
-// It is made elsewhere and moved to its name, so that it is never there without its labels.
+// The bucket is created elsewhere and renamed, so that it never appears without its labels.
 OldCluster::Changed OldCluster::apply(metadata::CreateBucket operation) {
   CO_TRY_VOID(check_locks_hold(operation.labels, bucket_->info.cluster_version));
   const bool plain = operation.labels.empty();
@@ -173,8 +173,8 @@ OldCluster::Changed OldCluster::apply(metadata::AbortMultipart operation) {
   co_return metadata::ObjectChanged{};
 }
 
-// Notes first what the object is to have, for the parts are not what they were from then on. Each
-// step says how long the first part has to be, so that no part is joined twice.
+// Saves the object's future labels first, because joining changes the parts. Each step says how
+// long the first part has to be, so that no part is joined twice.
 Task<Result<void>> OldCluster::join(metadata::CompleteMultipart operation, std::string directory) {
   metadata::Labels note = operation.labels;
   std::erase_if(note, [](const metadata::Label& label) {

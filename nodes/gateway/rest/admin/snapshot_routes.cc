@@ -15,7 +15,7 @@
 namespace dogfs::nodes::rest {
 namespace {
 
-// `of` tells the snapshot from one of the same name that lies nearer to the file.
+// `of` is the snapshot's directory, since a snapshot nearer to the file may have the same name.
 Task<Result<metadata::TreeSnapshot>> snapshot_for_root(RestCall& call, std::string of,
                                                        std::string name) {
   if (!call.caller.root)

@@ -1,6 +1,6 @@
-// A folder, or some entries of it, as one ZIP archive. All files are found and judged before the
-// first byte is sent, so a refusal is an ordinary error. A file that is changed before its turn is
-// sent as it is then, and a file that is deleted is left out. So the answer has no fixed length.
+// A folder, or some entries of it, as one ZIP archive. All files are found and authorised before
+// the first byte is sent, so a refusal is an ordinary error. A file that is changed before its turn
+// is sent as it is then, and a file that is deleted is left out. So the answer has no fixed length.
 
 #include <deque>
 #include <ranges>
@@ -23,7 +23,7 @@ namespace {
 constexpr uint64_t kPlanBytesMax = 16 * limits::kMiB;
 constexpr uint64_t kPlanBytesStep = limits::kMiB;
 constexpr size_t kRecordBatchBytes = 64 * limits::kKiB;
-constexpr int kFileAttemptsMax = 8;  // of a file that is replaced before its first byte is read
+constexpr int kFileAttemptsMax = 8;  // retries if a file is replaced before its first byte is read
 
 // A key may be "../../etc/passwd" or "C:\x". No such name may lead out of the directory that the
 // archive is unpacked in, so the dangerous parts are percent-encoded, and an empty name is "%".
@@ -155,15 +155,15 @@ class ArchivePlan {
 
  private:
   struct File {
-    // Until the file's turn its name is not encoded. An empty name: the file was left out.
+    // The name is encoded only when the file is sent. It is empty if the file was left out.
     ZipEntry entry;
     metadata::FileHandle handle;
-    uint64_t changes = 0;  // when the file had the planned length and time
+    uint64_t changes = 0;  // the file's change counter when it was planned
   };
   struct Choice {
     std::string path;
     bool is_folder = false;
-    size_t first = 0;  // in `files_`
+    size_t first = 0;  // the index of its first file in `files_`
   };
 
   Task<Result<void>> add_object(std::string bucket, std::string name,
@@ -291,7 +291,7 @@ class ArchivePlan {
   std::deque<File> files_;
   ZipDirectory directory_;  // as planned; from send() on, as sent
   std::optional<Download> download_;
-  uint64_t bytes_ = 0;  // of `files_`
+  uint64_t bytes_ = 0;  // the memory that `files_` takes
 };
 
 }  // namespace

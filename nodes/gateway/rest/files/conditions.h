@@ -1,5 +1,5 @@
 #pragma once
-// If-Match and If-None-Match of a request that writes (RFC 9110, 13.1). The log entry judges them:
+// If-Match and If-None-Match of a request that writes (RFC 9110, 13.1). The log entry checks them:
 // for an object by its ETag, for any other file by the version that had this ETag.
 
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace dogfs::nodes::rest {
 
-// kInvalid.
+// Parses If-Match and If-None-Match. Returns kInvalid if they are malformed.
 Result<metadata::ObjectConditions> conditions_of(const RestCall& call);
 // `etag` is absent where there is no file.
 bool conditions_hold(const RestCall& call, const std::optional<std::string>& etag);
@@ -20,10 +20,10 @@ Error failed_condition(RestCall& call, std::string_view path);
 // The error of a conditional write to an object.
 Error write_error(RestCall& call, const s3::Error& error, const ObjectRequest& request);
 
-// Of a file outside all buckets, as Client::stat() gives it.
+// The ETag of a file outside all buckets, from the result of Client::stat().
 std::string file_etag(const metadata::Attributes& attributes);
-// For such a file: the version that meets the conditions; absent: there is no file, which meets
-// them.
+// For a file outside all buckets: returns the version that meets the request's conditions, or
+// nothing if there is no file and that meets them.
 Task<Result<std::optional<metadata::FileVersion>>> version_meeting_conditions(RestCall& call);
 
 }  // namespace dogfs::nodes::rest

@@ -32,8 +32,8 @@ Task<s3::Result<>> admit_source(RestCall& call, ObjectRequest& request, bool mov
   co_return s3::Result<>();
 }
 
-// The target was judged by the tags and the encryption that the source had then. A move encrypts
-// a plain source, which keeps its ETag and its time.
+// The target was authorised with the tags and the encryption that the source had then. A move
+// encrypts a plain source, which keeps its ETag and its time.
 Task<s3::Result<Labels>> labels_as_judged(metadata::ObjectVersion source,
                                           metadata::ObjectVersion judged) {
   const auto kind = [](const StoredEncryption& stored) { return encryption_of(stored, {}, {}); };
@@ -47,7 +47,7 @@ Task<s3::Result<Labels>> labels_as_judged(metadata::ObjectVersion source,
       "the tags or the encryption of the source changed during the copy; try again");
 }
 
-// Both requests of a copy, admitted.
+// The source and target requests of a copy, both authorised.
 struct JudgedCopy {
   ObjectRequest from;
   ObjectRequest to;
@@ -83,7 +83,7 @@ Task<Result<JudgedCopy>> judge_copy(RestCall& call, BucketKey from, BucketKey to
   co_return out;
 }
 
-// One pass over the keys of a folder: it only judges them, or it moves them.
+// One pass over the keys of a folder: it either only authorises their moves, or makes them.
 Task<Result<void>> pass_over_keys(RestCall& call, Folder from, Folder to, bool moves) {
   for (KeyPages pages(call, from); !pages.at_end();) {
     CO_TRY(objects, co_await pages.next());
@@ -110,7 +110,7 @@ Task<Result<bool>> has_acls(RestCall& call, Folder folder) {
   co_return false;
 }
 
-// Gives a warning, or an empty text.
+// Moves a directory, and returns a warning or an empty text.
 Task<Result<std::string>> move_directory(RestCall& call, std::string from, std::string to,
                                          bool replace) {
   CO_TRY(source, folder_at(call, from));
@@ -214,7 +214,7 @@ Task<Result<void>> copy_object(RestCall& call, BucketKey from, BucketKey to, Cop
   co_return fail(error_at(copied.error(), of_target ? copy.to : copy.from));
 }
 
-// With another ACL it takes two log entries. A cut between them leaves the file in both places.
+// Changing the ACL takes two log entries. A crash between them leaves the file in both places.
 Task<Result<void>> move_with_acl(RestCall& call, std::string from, std::string to,
                                  std::optional<std::string> acl, bool replace) {
   CO_TRY(source, co_await call.client.attributes(from));

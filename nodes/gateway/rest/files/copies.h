@@ -10,15 +10,15 @@ namespace dogfs::nodes::rest {
 
 struct CopyOptions {
   bool move = false;
-  bool replace = false;      // else kExists when the target exists
-  std::string version = {};  // of the source; "": the current version
+  bool replace = false;      // if false, an existing target gives kExists
+  std::string version = {};  // the source's version; empty: the current version
 };
 
-// One log entry. kNotFound, kDenied, kExists.
+// Copies or moves an object in one log entry. Errors: kNotFound, kDenied, kExists.
 Task<Result<void>> copy_object(RestCall& call, BucketKey from, BucketKey to, CopyOptions options);
 
 // For a source that is no object, such as an entry of the trash: moves the file, and gives it this
-// ACL label, or none. Decides nothing about the caller.
+// ACL label, or none. Checks no permissions.
 Task<Result<void>> move_with_acl(RestCall& call, std::string from, std::string to,
                                  std::optional<std::string> acl, bool replace);
 

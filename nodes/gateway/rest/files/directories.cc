@@ -14,7 +14,7 @@ class NoBytes final : public ByteSource {
   Task<Result<Buffer>> read(size_t /*max*/) override { co_return Buffer(); }
 };
 
-// As S3's own tools do it: by the empty object whose key ends with a slash.
+// Creates a folder as S3's own tools do: as an empty object whose key ends with a slash.
 Task<Result<void>> put_folder_key(RestCall& call, std::string path, BucketKey object,
                                   bool parents) {
   const metadata::ObjectConditions absent{.none_match = {"*"}};
@@ -54,7 +54,7 @@ Task<Result<void>> create_own_bucket(RestCall& call, std::string name) {
   co_return fail(Code::kExists, "{} exists already", metadata::shown(path));
 }
 
-// Null and absent: no limit.
+// A null or missing member means no limit.
 Result<std::optional<uint64_t>> limit_in(const nlohmann::json& body, const char* name) {
   const auto limit = body.value(name, nlohmann::json());
   if (limit.is_null()) return std::nullopt;

@@ -20,8 +20,8 @@
 namespace dogfs::nodes::rest {
 namespace {
 
-constexpr uint64_t kShareSecondsMax = uint64_t{7} * 86'400;  // as S3 has it
-constexpr int kReadAttempts = 5;  // of a file that is replaced before its first byte is read
+constexpr uint64_t kShareSecondsMax = uint64_t{7} * 86'400;  // S3's limit for presigned URLs
+constexpr int kReadAttempts = 5;  // retries if a file is replaced before its first byte is read
 
 struct PreviewType {
   std::string_view extension;
@@ -244,7 +244,7 @@ void set_attachment_headers(std::string_view name, http::Headers& headers) {
               fmt::format("attachment; filename*=UTF-8''{}", http::percent_encode(name)));
   headers.set("content-security-policy", "default-src 'none'; sandbox");
   headers.set("x-content-type-options", "nosniff");
-  // Chromium cuts a range to the length of the copy it has kept, even if the file has grown since.
+  // Chromium clips a range to the length of the copy it has kept, even if the file has grown since.
   headers.set("cache-control", "no-store");
 }
 

@@ -12,15 +12,15 @@
 namespace dogfs::nodes::rest {
 
 struct ReadableFile {
-  metadata::ObjectVersion file;  // outside buckets without a key and a version
-  ObjectRequest request;         // that found it; without a bucket outside buckets
+  metadata::ObjectVersion file;  // has no key or version outside buckets
+  ObjectRequest request;         // the request that found the file; no bucket outside buckets
 };
 // The file at a path, or a version of it, if the caller may read it. kNotFound, kDenied;
 // kPrecondition: it is a directory.
 Task<Result<ReadableFile>> find_readable(RestCall& call, std::string path, std::string version,
                                          std::optional<metadata::WantedBytes> wanted = {});
 
-// Stored bytes are never a page of this site: a browser saves them under `name`, and runs nothing.
+// Makes a browser save the response as `name`, so stored bytes never run as a page of this site.
 void set_attachment_headers(std::string_view name, http::Headers& headers);
 
 // kInvalid: only S3 can read the file, with a customer key.

@@ -68,13 +68,13 @@ Task<Result<void>> store_file(RestCall& call) {
       {{"path", call.path}, {"bytes", stored->length}, {"etag", stored->etag}});
 }
 
-// The body is one record: it lies in the file whole, or not at all.
+// The body is one record: it is appended whole, or not at all.
 Task<Result<void>> append_record(RestCall& call) {
   CO_TRY(object, object_at(call, call.path));
   CO_TRY_VOID(call.check_body_unsigned());
   CO_TRY(record, co_await call.read_body(limits::kAppendRecordBytesMax));
   AppendOptions options;
-  if (object) {  // behind the body, which may take long
+  if (object) {  // authorised after reading the body, which may take long
     CO_TRY(admitted, co_await admit_append(call, *object));
     options = std::move(admitted);
   }

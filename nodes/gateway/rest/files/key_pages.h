@@ -1,6 +1,6 @@
 #pragma once
 // The keys below a folder. Access policies speak of keys, so a user's request for a whole folder is
-// judged and done key by key.
+// authorised and done key by key.
 
 #include <set>
 #include <string>
@@ -17,7 +17,7 @@ class KeyPages {
   KeyPages(RestCall& call, const Folder& folder);
 
   bool at_end() const { return at_end_; }
-  // kDenied, kNotFound: the bucket.
+  // Returns the next page. kDenied; kNotFound if the bucket does not exist.
   Task<Result<std::vector<metadata::ObjectVersion>>> next();
 
  private:
@@ -27,10 +27,10 @@ class KeyPages {
   bool at_end_ = false;
 };
 
-// These two decide nothing about the caller.
+// This function and the next check no permissions.
 Task<Result<std::vector<std::string>>> first_keys(RestCall& call, Folder folder, uint32_t count);
-// Those of `prefixes`, which lie directly below the folder, that have no current object. A
-// directory outlasts its deleted keys, because their versions lie in it.
+// Returns the `prefixes` (directly below the folder) that have no current object. A directory
+// outlasts its deleted keys, because their versions are stored in it.
 Task<Result<std::set<std::string>>> prefixes_without_keys(RestCall& call, Folder folder,
                                                           std::set<std::string> prefixes);
 

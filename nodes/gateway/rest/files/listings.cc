@@ -35,7 +35,7 @@ constexpr auto kGuardedMembers = std::to_array<std::pair<const char*, const char
 struct ListedDirectory {
   std::string path;
   std::optional<Folder> folder;
-  BucketPointer bucket;  // with `folder`
+  BucketPointer bucket;  // set together with `folder`
 };
 
 Result<void> check_lists_buckets(const RestCall& call) {
@@ -76,7 +76,7 @@ Task<Result<bool>> shows_entry(RestCall& call, ListedDirectory directory, std::s
   if (call.caller.root) co_return true;
   if (!directory.folder) co_return co_await shows_bucket(call, std::move(name));
   if (!name.starts_with(metadata::kReservedName)) co_return true;
-  // Such a name may stand for a key of another level.
+  // A reserved name may stand for a key of another level.
   const std::string path = path_in(directory.path, name);
   if (const auto below = folder_of(path))
     co_return co_await may_list(call, directory.bucket, below->prefix);
@@ -106,7 +106,7 @@ Task<Result<std::vector<ListEntry>>> shown_entries(RestCall& call, ListedDirecto
   co_return out;
 }
 
-// A listing starts behind a name, so the name that equals the prefix is asked for apart.
+// A listing starts after a name, so the name that equals the prefix is looked up separately.
 Task<Result<std::vector<ListEntry>>> entry_named(RestCall& call, std::string directory,
                                                  std::string name) {
   std::vector<ListEntry> out;
@@ -171,7 +171,7 @@ Task<Result<json>> stat_directory(RestCall& call, std::string path) {
   co_return answer;
 }
 
-// A listing tells as much as HeadObject does.
+// The right to list a key also allows a stat, since a listing reveals as much as HeadObject.
 Task<s3::Result<>> admit_stat(RestCall& call, ObjectRequest& request) {
   CO_TRY(seen, translate(co_await may_see(call, request.bucket, request.key)));
   if (seen) co_return s3::Result<>();

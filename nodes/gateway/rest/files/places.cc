@@ -66,7 +66,7 @@ std::string shown_key(std::string_view bucket, std::string_view key) {
 Task<Result<std::optional<metadata::Attributes>>> attributes_at(RestCall& call, std::string path) {
   auto found = co_await call.client.attributes(std::move(path));
   if (found) co_return *std::move(found);
-  // kPrecondition: a file stands above the path.
+  // kPrecondition means that an ancestor of the path is a file.
   if (found.error().is(Code::kNotFound) || found.error().is(Code::kPrecondition))
     co_return std::nullopt;
   co_return fail(found.error());

@@ -1,6 +1,6 @@
 #pragma once
-// Where the paths of the REST API meet buckets: a path in a bucket is an object, and a directory
-// there is the prefix of keys. All other paths are for the root key. Plain functions.
+// Maps the paths of the REST API to buckets: a path in a bucket is an object, and a directory there
+// is the prefix of keys. All other paths are for the root key. Plain functions.
 
 #include <optional>
 #include <string>
@@ -18,14 +18,14 @@ struct Folder {
   std::string bucket;
   std::string prefix;  // "" for the bucket itself
 };
-// Absent: a directory at this path would hold no objects.
+// Returns nothing if a directory at this path could hold no S3 objects.
 std::optional<Folder> folder_of(std::string_view path);
 
 // These two note the path for the logs. Absent: the path is outside all buckets, and the caller is
 // the root key. kInvalid, kTooLarge, kDenied.
 Result<std::optional<BucketKey>> object_at(RestCall& call, std::string_view path);
 Result<std::optional<Folder>> folder_at(RestCall& call, std::string_view path);
-// kPrecondition instead of nothing.
+// Like object_at(), but returns kPrecondition for a path outside all buckets.
 Result<BucketKey> required_object(RestCall& call, std::string_view path);
 
 std::string parent_of(std::string_view path);
@@ -34,12 +34,12 @@ std::string path_in(std::string_view directory, std::string_view name);
 // For messages: "/photos/a/b.txt", in quotes and without a slash at the end.
 std::string shown_key(std::string_view bucket, std::string_view key);
 
-// Absent: there is nothing at the path. Decides nothing about the caller.
+// Returns nothing if the path does not exist. Checks no permissions.
 Task<Result<std::optional<metadata::Attributes>>> attributes_at(RestCall& call, std::string path);
 // Makes the directories above an object's path, as a put of its key would.
 Task<Result<void>> imply_parents(RestCall& call, std::string path);
 
-// An error of the object layer, in the words of paths.
+// Converts an error of the object layer to a message that names a path instead of a key.
 Error error_at(const s3::Error& error, const ObjectRequest& request);
 template <class T>
 Result<T> result_at(s3::Result<T> result, const ObjectRequest& request) {

@@ -43,7 +43,7 @@ Task<Result<std::string>> remove_object(RestCall& call, BucketKey object) {
   if (!conditions_hold(call, current ? std::optional(current->etag) : std::nullopt))
     co_return fail(failed_condition(call, call.path));
   const bool versioned = request.bucket->versioning != Versioning::kNever;
-  if (forever && !versioned && current && !current->is_directory()) {  // S3 cannot pass the trash
+  if (forever && !versioned && current && !current->is_directory()) {  // S3 cannot bypass the trash
     CO_TRY_VOID(co_await call.client.remove(metadata::Remove{
         .path = current->path, .forever = true, .version = current->file_version()}));
     for (std::string above = parent_of(current->path); parent_of(above) != "/";
@@ -62,7 +62,7 @@ Task<Result<void>> remove_if_there(RestCall& call, BucketKey object) {
   co_return fail(removed.error());
 }
 
-// All keys are judged before the first goes, so that a refusal changes nothing.
+// All keys are authorised before the first is removed, so that a refusal changes nothing.
 Task<Result<void>> remove_keys(RestCall& call, Folder folder) {
   for (KeyPages pages(call, folder); !pages.at_end();) {
     CO_TRY(objects, co_await pages.next());
@@ -83,7 +83,8 @@ Task<Result<void>> remove_keys(RestCall& call, Folder folder) {
 Task<Result<void>> remove_empty_folder(RestCall& call, Folder folder) {
   ObjectRequest request = request_for(call, {folder.bucket, folder.prefix}, "s3:DeleteObject");
   CO_TRY_VOID(result_at(co_await call.objects.admit(request), request));
-  if (call.caller.root && request.bucket->versioning == Versioning::kNever) {  // with its quota
+  // Also removes its quota.
+  if (call.caller.root && request.bucket->versioning == Versioning::kNever) {
     const auto removed = co_await call.client.remove(call.path, false, call.flag("forever"));
     if (removed) co_return Result<void>();
     // The directory's only entry may be the object of its own key.

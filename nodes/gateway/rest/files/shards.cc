@@ -11,7 +11,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr uint64_t kShardMemory = limits::kKiB;  // of one shard, as JSON and as text
+constexpr uint64_t kShardMemory = limits::kKiB;  // memory for one shard, as JSON and as text
 
 uint64_t shard_count(const FileShards& file) {
   uint64_t count = 0;

@@ -1,4 +1,4 @@
-// The trash over REST: its entries, their way back, and their removal for good.
+// The trash over REST: listing, restoring and purging its entries.
 
 #include <algorithm>
 #include <charconv>
@@ -41,13 +41,13 @@ class TrashView {
  public:
   explicit TrashView(RestCall& call) : call_(call) {}
 
-  // The object that an entry was.
+  // The bucket and key that a trash entry had before its removal.
   struct Origin {
     BucketPointer bucket;
     std::string key;
-    bool same_bucket = false;  // else the bucket only has the name of the entry's bucket
+    bool same_bucket = false;  // false: a newer bucket has the name of the entry's bucket
   };
-  // Absent: the original path is in no bucket now.
+  // Returns nothing if the entry's original path is in no bucket now.
   Task<Result<std::optional<Origin>>> origin_of(ListEntry entry) {
     const auto object = metadata::key_of_path(original_path(entry));
     if (!object) co_return std::nullopt;
@@ -69,7 +69,7 @@ class TrashView {
   static constexpr size_t kKnownBytesMax = limits::kMiB;
 
   struct Known {
-    BucketPointer bucket;  // null: there is none
+    BucketPointer bucket;  // null if no such bucket exists
     InodeId id;
     WallTime created;
   };
@@ -99,7 +99,7 @@ class TrashView {
 
   RestCall& call_;
   std::map<std::string, Known> buckets_;
-  size_t bytes_ = 0;  // of `buckets_`
+  size_t bytes_ = 0;  // the memory that `buckets_` takes
 };
 
 // The next page; an empty page if nothing was ever removed.
@@ -111,8 +111,9 @@ Task<Result<metadata::Listing>> trash_page(RestCall& call, std::string after, si
   co_return fail(page.error());
 }
 
-// By its place in the trash, or by its original path: then the entry that was removed last.
-// With `inside` also a part of a removed directory; its name is then its path below the trash.
+// Finds an entry by its path in the trash, or by its original path: then the entry that was removed
+// last. With `inside` also a part of a removed directory; its name is then its path below the
+// trash.
 Task<Result<ListEntry>> find_removed(RestCall& call, TrashView& view, std::string path,
                                      bool inside = false) {
   std::optional<ListEntry> found;
@@ -144,7 +145,7 @@ Task<Result<ListEntry>> find_removed(RestCall& call, TrashView& view, std::strin
   co_return fail(Code::kNotFound, "{} is not in the trash", metadata::shown(path));
 }
 
-// Sorts right behind the entry, without telling the name of the file that was removed.
+// A cursor right after the entry that does not reveal the name of the file that was removed.
 std::string cursor_behind(std::string name) {
   const size_t end = metadata::trash_stamp_end(name);
   if (end == std::string::npos) return name;
@@ -182,7 +183,7 @@ Task<Result<std::optional<std::string>>> acl_in_old_place(RestCall& call, Object
   co_return s3::acl_text(s3::private_acl(acl.owner));
 }
 
-// Judged as a put of the file to the key `to`.
+// A restore is authorised like a put of the file to the key `to`.
 Task<Result<void>> restore_object(RestCall& call, ListEntry entry, std::string to, BucketKey key,
                                   bool in_old_place) {
   CO_TRY(file, co_await call.client.attributes(place_in_trash(entry)));
@@ -256,7 +257,7 @@ Task<Result<void>> restore_folder(RestCall& call, TrashView& view, std::string p
   co_return fail(Code::kNotFound, "the trash has no files of {} to restore", metadata::shown(path));
 }
 
-// False: the caller may not.
+// Returns false if the caller may not purge this entry.
 Task<Result<bool>> purge_entry(RestCall& call, TrashView& view, ListEntry entry) {
   CO_TRY(allowed, co_await allows_on_removed(call, view, "s3:DeleteObject", entry));
   if (!allowed) co_return false;

@@ -14,12 +14,12 @@ namespace {
 
 constexpr uint64_t kPartListMemory = limits::kPartsMax * limits::kKiB;
 
-// Of a request that stores bytes, and makes no object yet.
+// The condition keys of a request that stores bytes, but creates no object yet.
 AccessFacts part_facts(const RestCall& call) {
   return call.facts().add("s3:ObjectCreationOperation", "false");
 }
 
-// Parts and completion are judged with the tags and the lock that the upload was begun with. A
+// Parts and completion are authorised with the tags and the lock that the upload was begun with. A
 // caller who is denied learns nothing of the lookup.
 Task<ObjectRequest> later_step(RestCall& call, BucketKey object, AccessFacts facts) {
   ObjectRequest lookup{.bucket_name = object.bucket, .key = object.key};

@@ -40,10 +40,10 @@ bool needs_zip64(const ZipEntry& entry) {
   return entry.length >= kBeyond32 || entry.offset >= kBeyond32;
 }
 
-// The time and the date as MS-DOS had them, in UTC; 4.4.6.
+// The time and the date as MS-DOS had them, in UTC; APPNOTE 4.4.6.
 uint64_t dos_time(int64_t seconds) {
   namespace chrono = std::chrono;
-  constexpr int64_t kFirst = 315'532'800;   // 1980
+  constexpr int64_t kFirst = 315'532'800;   // the start of 1980
   constexpr int64_t kLast = 4'354'819'199;  // the end of 2107
   const chrono::sys_seconds time{chrono::seconds(std::clamp(seconds, kFirst, kLast))};
   const auto day = chrono::floor<chrono::days>(time);
@@ -60,19 +60,19 @@ std::string time_field(const ZipEntry& entry) {
   return ZipRecord().u16(0x5455).u16(5).u8(1).u32(seconds).end();
 }
 
-// From the version that is needed to the date; 4.3.7 and 4.3.12 share them.
+// The fields from "version needed" to the date, which APPNOTE 4.3.7 and 4.3.12 share.
 std::string common_fields(const ZipEntry& entry) {
   return ZipRecord()
       .u16(needs_zip64(entry) ? kZip64Version : kPlainVersion)
       .u16(kDescriptorAndUtf8)
-      .u16(0)  // stored
+      .u16(0)  // compression method: stored
       .u32(dos_time(entry.modified))
       .end();
 }
 
 }  // namespace
 
-// 4.3.7
+// The local file header, APPNOTE 4.3.7.
 std::string zip_header(const ZipEntry& entry) {
   std::string extra = time_field(entry);
   if (needs_zip64(entry)) extra += ZipRecord().u16(1).u16(16).u64(0).u64(0).end();
@@ -82,7 +82,7 @@ std::string zip_header(const ZipEntry& entry) {
   return record.u16(entry.name.size()).u16(extra.size()).text(entry.name).text(extra).end();
 }
 
-// 4.3.9
+// The data descriptor, APPNOTE 4.3.9.
 std::string zip_descriptor(const ZipEntry& entry) {
   ZipRecord record;
   record.u32(0x08074b50).u32(entry.crc);
@@ -90,7 +90,7 @@ std::string zip_descriptor(const ZipEntry& entry) {
   return record.u32(entry.length).u32(entry.length).end();
 }
 
-// 4.3.12
+// The central directory header, APPNOTE 4.3.12.
 std::string zip_directory_record(const ZipEntry& entry) {
   constexpr uint64_t kFileMode = 0100644;
   constexpr uint64_t kDirectoryMode = 040755;
@@ -107,9 +107,9 @@ std::string zip_directory_record(const ZipEntry& entry) {
   return record.u32(large ? kBeyond32 : entry.offset).text(entry.name).text(extra).end();
 }
 
-// 4.3.14 to 4.3.16
+// The end of central directory records, APPNOTE 4.3.14 to 4.3.16.
 std::string zip_end(const ZipDirectory& directory) {
-  constexpr uint64_t kZip64EndBytes = 44;  // behind the field that says so
+  constexpr uint64_t kZip64EndBytes = 44;  // the record's length after its size field
   const auto [entries, offset, bytes] = directory;
   ZipRecord record;
   if (entries >= kBeyond16 || offset >= kBeyond32 || bytes >= kBeyond32) {

@@ -13,7 +13,7 @@ struct ZipEntry {
   std::string name;  // UTF-8, relative; that of a directory ends with a slash
   uint64_t length = 0;
   int64_t modified = 0;  // seconds since 1970
-  uint64_t offset = 0;   // of its header in the archive
+  uint64_t offset = 0;   // where the entry's header starts in the archive
   uint32_t crc = 0;
 };
 

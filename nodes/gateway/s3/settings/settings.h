@@ -17,7 +17,7 @@ Task<s3::Result<std::string>> read_setting(S3Call& call, std::string label, s3::
 Task<Done> change_setting(S3Call& call, std::string label, std::optional<std::string> value,
                           int status);
 Task<Done> change_settings(S3Call& call, LabelChanges changes, int status);
-// The same for labels of the call's object.
+// Changes labels of the call's object, and answers with `status`.
 Task<Done> change_object(S3Call& call, ObjectStore::ObjectChanges changes, int status);
 
 }  // namespace dogfs::nodes::s3api
