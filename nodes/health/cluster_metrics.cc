@@ -25,7 +25,7 @@ void describe_disk(const std::string& server, const proto::DiskReport& disk, Met
               labels);
 }
 
-// Before the leader has looked, nothing is known, and zeros would say that all is well.
+// Before the leader's first block scan, nothing is known, and zeros would say that all is well.
 void describe_repair(const proto::RepairReport& repair, Metrics& metrics) {
   metrics.add("dogfs_repair_blocks_total", "Blocks repaired or moved under this leader.",
               repair.repaired);

@@ -69,7 +69,7 @@ Task<Result<Health>> gather_health(Env& env, Client& client, GroupAdmin& admin, 
   CO_TRY(group, co_await admin.view());
   if (group.master_keys.needed != 0) co_await probe_master_keys(env, admin, group);
   co_await ask_earlier_leader(env, client, admin, group);
-  // A leader that was deposed a moment ago.
+  // The view came from a leader that was just deposed, so its repair figures are not trusted.
   if (group.commit < status.position) group.repair.surveyed = false;
   for (auto& server : group.disks) {
     if (probed.checked.contains(server.node)) server.unchecked = false;
@@ -110,7 +110,8 @@ Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin, ProbeP
 Task<Result<StopOutlook>> examine_stop(Env& env, Client& client, GroupAdmin& admin,
                                        std::vector<std::string> servers) {
   using Action = GroupAdmin::ServersAction;
-  // The map first: a server that turns suspect in between is then probed, or known to the answer.
+  // Fetch the map first: a server that turns suspect in between is then probed, or known to the
+  // answer.
   CO_TRY(status, co_await client.cluster_status());
   const Probed probed = co_await probe_chunk_servers(env, admin.connections(), status.map);
   CO_TRY(named, co_await admin.change_servers(servers, Action::kTell));

@@ -33,8 +33,8 @@ Task<Result<Health>> examine(Env& env, Client& client, GroupAdmin& admin,
 Task<Result<GroupView>> examine_metadata(Env& env, Client& client, GroupAdmin& admin);
 
 struct StopOutlook {
-  ServersView view;                  // its `servers` are the named ones
-  std::vector<std::string> stopped;  // others that do not answer, and count as stopping with them
+  ServersView view;                  // its `servers` are the servers to be stopped
+  std::vector<std::string> stopped;  // other unresponsive servers, which count as stopped too
 };
 
 Task<Result<StopOutlook>> examine_stop(Env& env, Client& client, GroupAdmin& admin,

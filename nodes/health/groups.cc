@@ -22,7 +22,7 @@ std::string first_few(std::vector<std::string> all) {
   return fmt::format("{}{}", fmt::join(all, ", "), cut ? " and more" : "");
 }
 
-// Every metadata server is a member of the root group, whose leader so knows which are silent.
+// All metadata servers are in the root group, so its leader knows which are unresponsive.
 bool root_misses(const GroupView& view, NodeId node) {
   return std::ranges::none_of(
       view.members, [&](const GroupMember& member) { return member.node == node && member.heard; });
@@ -160,7 +160,7 @@ void describe_groups(const GroupView& view, Metrics& metrics) {
     const std::string label = metric_label("group", fmt::to_string(group.id.value));
     metrics.add("dogfs_group_available", "1 when the group has a leader.", group.available, label);
     without_quorum += !group.available;
-    if (!group.available) continue;  // its figures are old
+    if (!group.available) continue;  // an unavailable group's figures are outdated
     metrics.add("dogfs_group_rows", "Rows of metadata.", group.rows, label);
     metrics.add("dogfs_group_memory_bytes", "Its keys and values, on each member.",
                 group.memory_bytes, label);

@@ -15,15 +15,15 @@ namespace dogfs::nodes {
 // "group 16384 has no quorum", or the same of several; empty when every group has one.
 std::string groups_without_quorum(const GroupView& view);
 
-// Names those groups, some of their directories, and the servers to start.
+// Names the groups without a quorum, some of their directories, and the servers to start.
 std::optional<Finding> groups_finding(const GroupView& view);
 
 // Names the groups whose committed transactions another group refuses to follow.
 std::optional<Finding> disagreement_finding(const GroupView& view);
 
-// Names the groups that one zone or machine would stop, where other members could avoid that.
+// Names the groups that would lose quorum with one zone or machine, if a move could avoid that.
 std::optional<Finding> spread_finding(const GroupView& view, const ClusterStatus& status);
-// The same where no move helps: for the root group, or with only two zones or machines.
+// Like spread_finding(), where no move helps: for the root group, or with two zones or machines.
 std::optional<std::string> spread_note(const GroupView& view, const ClusterStatus& status);
 
 // A line of `dogfs admin groups --json`.

@@ -33,8 +33,8 @@ using placement::NodeState;
 using Findings = std::vector<Finding>;
 
 constexpr uint64_t kFullPercent = 90;
-constexpr uint64_t kFailingShards = 10;  // that the scrub could not read
-constexpr int64_t kSkewSeconds = 60;     // far above what a heartbeat is late
+constexpr uint64_t kFailingShards = 10;  // unreadable shards at which a disk counts as failing
+constexpr int64_t kSkewSeconds = 60;     // far more than the delay of a heartbeat
 
 std::string joined(const std::vector<std::string>& names) {
   return fmt::format("{}", fmt::join(names, ", "));
@@ -53,7 +53,7 @@ std::string files_of(const proto::RepairReport& repair) {
   return fmt::format(". Files, some or all: {}", joined(repair.unreadable_files));
 }
 
-// Losses may not be recorded yet: of servers that have just started, or that doubt shards.
+// The servers that may have unrecorded losses: they have just started, or have suspect shards.
 std::vector<std::string> unchecked_servers(const GroupView& group, const ClusterStatus& status) {
   std::vector<std::string> names;
   for (const auto& [id, node] : status.map.nodes()) {
@@ -65,7 +65,7 @@ std::vector<std::string> unchecked_servers(const GroupView& group, const Cluster
   return names;
 }
 
-// What happens to blocks that lack shards, by itself or not.
+// Says whether blocks that lack shards will be repaired automatically, or what to do.
 std::string repair_advice(const proto::RepairReport& repair, const ClusterStatus& status) {
   if (!repair.rollback.empty() || repair.without_place + repair.failing > 0)
     return "repair cannot finish by itself; see the other findings";
@@ -111,7 +111,7 @@ void judge_losses(const proto::RepairReport& repair, const ClusterStatus& status
                    repair_advice(repair, status)});
 }
 
-// Repairs and moves that do not go on.
+// Reports repairs and moves that are stuck.
 void judge_work(const proto::RepairReport& repair, Findings& out) {
   if (repair.without_room > 0)
     out.push_back({"NO_ROOM_FOR_SHARDS", false,
@@ -354,7 +354,7 @@ void judge_conversions(const metadata::Counters& left, Findings& out) {
        "do not rely on the new storage policy yet; see: dogfs admin conversions"});
 }
 
-// Of new blocks by the servers that would take them, and of stored blocks by where they lie.
+// Checks the spread over zones: of new blocks by their candidate servers, and of stored blocks.
 void judge_zones(const GroupView& group, const ClusterStatus& status, Findings& out) {
   const placement::FailureDomains domains(status.map);
   std::map<size_t, uint32_t> zones;

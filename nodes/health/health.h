@@ -21,13 +21,14 @@ struct GroupView;
 
 struct Finding {
   std::string_view code;  // "BLOCKS_AT_RISK", for scripts: it never gets another name
-  bool error = false;     // files cannot be read, or the next loss may end that; else a warning
+  bool error = false;     // files are unreadable, or one loss away from it; false: a warning
   std::string what;
-  std::string next;  // what to do about it
+  std::string next;  // the operator's next step
 };
 
-// Errors first. Empty means healthy: every acknowledged byte has its full redundancy, over the
-// zones and machines where it lies, and a put with the cluster's storage policy would succeed.
+// Returns errors before warnings. Empty means healthy: every acknowledged byte has its full
+// redundancy, over the zones and machines where it is stored, and a put with the cluster's storage
+// policy would succeed.
 std::vector<Finding> findings(const GroupView& group, const ClusterStatus& status,
                               const DataPaths& paths = {});
 

@@ -23,7 +23,7 @@ bool key_is_unsaved(const KeyCensus& keys) {
   return keys.names(KeyHolding::kStored).empty() && !keys.names(KeyHolding::kMemory).empty();
 }
 
-// Of each server that would start without the key. Empty if there is no such server.
+// Describes each server that would restart without the master key. Empty if there is none.
 std::string key_shortfalls(const KeyCensus& keys) {
   std::vector<std::string> all;
   std::string trouble;

@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 
 std::vector<Finding> master_key_findings(const GroupView& group);
-// For the summary. Empty unless there is an error.
+// A sentence on the master key for the status summary. Empty unless there is an error.
 std::string master_key_sentence(const GroupView& group);
 nlohmann::json master_key_json(const GroupView& group);
 void describe_master_key(const GroupView& group, Metrics& metrics);

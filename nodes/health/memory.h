@@ -8,7 +8,7 @@
 
 namespace dogfs::nodes {
 
-// Names the members that use 80 % of their limit or more. One that does not report is not judged.
+// Names the members that use 80 % or more of their memory limit. Skips those that do not report.
 std::optional<Finding> memory_finding(const GroupView& group);
 
 }  // namespace dogfs::nodes

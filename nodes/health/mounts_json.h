@@ -12,12 +12,13 @@ namespace dogfs::nodes {
 
 using TimeFormatter = std::string (*)(WallTime);
 
-// Each has "mount", "host", "mount_point", "path", "user", "state" ("active", "unresponsive",
-// "evicted" or "unannounced"), "last_seen", "open_files" and "locks".
+// Each element has "mount", "host", "mount_point", "path", "user", "state" ("active",
+// "unresponsive", "evicted" or "unannounced"), "last_seen", "open_files" and "locks".
 nlohmann::json mounts_json(const procedures::LeaseSurvey& survey, WallTime now, TimeFormatter time);
-// Each has "path", "mount", "host", "process", "call" ("flock" or "fcntl"), "type" and "range".
+// Elements have "path", "mount", "host", "process", "call" ("flock" or "fcntl"), "type" and
+// "range".
 nlohmann::json locks_json(const procedures::LeaseSurvey& survey);
-// Each has "kind", "session", "host", "since", "file", "path" and "locks".
+// Each element has "kind", "session", "host", "since", "file", "path" and "locks".
 nlohmann::json leases_json(const procedures::LeaseSurvey& survey, TimeFormatter time);
 
 }  // namespace dogfs::nodes

@@ -21,7 +21,7 @@ struct Quorum {
   std::vector<Member> members;
 
   size_t voters() const;
-  size_t answering() const;  // of the voters
+  size_t answering() const;  // the number of voters that answer
   size_t needed() const { return voters() / 2 + 1; }
 };
 

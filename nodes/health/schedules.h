@@ -13,7 +13,7 @@
 
 namespace dogfs::nodes {
 
-// No run has succeeded for the interval, and then for half of it or a minute, whichever is longer.
+// Overdue: no run has succeeded for one interval plus half an interval (at least a minute more).
 bool is_overdue(const metadata::Schedule& schedule, WallTime now);
 std::vector<Finding> schedule_findings(const ClusterStatus& status);
 void describe_schedules(const ClusterStatus& status, Metrics& metrics);

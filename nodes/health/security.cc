@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// As --role takes it.
+// The role's name as the --role flag spells it.
 std::string_view role_word(trust::Role role) {
   return role == trust::Role::kMetadata ? "meta" : "chunk";
 }

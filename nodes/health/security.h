@@ -9,7 +9,7 @@ namespace dogfs::nodes {
 struct SecurityReport;
 
 nlohmann::json security_json(const SecurityReport& report);
-// Two arrays; neither has a secret.
+// Both return a JSON array that contains no secrets.
 nlohmann::json tokens_json(const SecurityReport& report);
 nlohmann::json certificates_json(const SecurityReport& report);
 

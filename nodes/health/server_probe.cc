@@ -18,7 +18,7 @@ Task<> probe_server(rpc::Client& connections, placement::Node node, Probed& prob
   if (!answer && (answer.error().is(Code::kUnsupported) || answer.error().is(Code::kDenied)))
     co_return;
   proto::ChunkStatusReply reply;
-  // Another server may have taken its address.
+  // Another server may have taken this server's address.
   if (!answer || !rpc::parse(answer->message, reply) || reply.store != node.store)
     probed.silent.insert(node.id);
   else

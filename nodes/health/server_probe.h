@@ -16,10 +16,10 @@ namespace dogfs::nodes {
 struct Probed {
   std::set<NodeId> silent;
   std::set<NodeId> unchecked;
-  std::set<NodeId> checked;  // all that it knew when it answered is in the log
+  std::set<NodeId> checked;  // every loss that these servers knew of is in the log
 };
 
-// Of the chunk servers that are live or draining in the map. All are asked at once.
+// Probes all live or draining chunk servers of the map concurrently.
 Task<Probed> probe_chunk_servers(Env& env, rpc::Client& connections, placement::ClusterMap map);
 
 }  // namespace dogfs::nodes

@@ -8,7 +8,7 @@
 
 namespace dogfs::nodes {
 
-// The server answers and is marked slow. A silent server keeps its mark, but has other findings.
+// Whether the server answers and is marked slow. An unresponsive server gets other findings.
 bool is_slow(const GroupView& group, const placement::Node& node);
 
 std::vector<Finding> slow_findings(const GroupView& group, const ClusterStatus& status);

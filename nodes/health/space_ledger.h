@@ -16,14 +16,14 @@ namespace dogfs::nodes {
 
 struct ClusterStatus;
 
-// In bytes.
+// All fields are in bytes.
 struct SpaceLedger {
-  // Of the chunk servers that answer.
+  // Totals over the chunk servers that answer.
   uint64_t capacity = 0;
   uint64_t used = 0;
   uint64_t reserve = 0;  // free, but not for new data
 
-  // As kLedgerLines describes them.
+  // The breakdown of `used`; kLedgerLines describes each field.
   uint64_t live = 0;
   uint64_t versions = 0;
   uint64_t trash = 0;

@@ -25,8 +25,8 @@ struct DataPath {
   std::string name;
   std::string address;
   bool to_chunk_server = false;
-  bool heard = true;     // by the leader
-  bool doubted = false;  // the server is probably down, so it gets little time
+  bool heard = true;     // the leader is in contact with the server
+  bool doubted = false;  // the server is probably down, so its probe has a short timeout
   State state = State::kUnknown;
   bool local = false;  // both ends are on one machine; only known if some path drops packets
 

@@ -9,10 +9,10 @@
 
 namespace dogfs::nodes {
 
-// The leader hears chunk servers, and data can pass to none of them.
+// Whether the leader has live chunk servers, but this machine can exchange data with none.
 bool reaches_no_chunk_server(const DataPaths& paths);
 
-// Names the servers, or the caller's own link if all other machines look alike.
+// Reports dropped large packets. Blames the caller's own link if all other machines are affected.
 std::optional<Finding> large_packets_finding(const DataPaths& paths);
 
 std::vector<Finding> path_findings(const GroupView& group, const ClusterStatus& status,

@@ -1,7 +1,8 @@
 #pragma once
-// Finds out whether data can pass between this machine and the servers. A sound path costs one echo
-// (core/rpc/echo.h). A path drops large packets if echoes get stuck on three connections in a row,
-// while knocks between and after them are answered. All limits grow with the measured round trip.
+// Finds out whether data can pass between this machine and the servers. A healthy path costs one
+// echo (core/rpc/echo.h). A path drops large packets if echoes get stuck on three connections in a
+// row, while small hello probes between and after them are answered. All limits grow with the
+// measured round trip.
 
 #include <vector>
 
@@ -12,7 +13,7 @@
 
 namespace dogfs::nodes {
 
-// To all servers that are not gone, in the state kUnknown.
+// Returns a path in the state kUnknown for each server that is not gone.
 std::vector<DataPath> paths_in(const placement::ClusterMap& map);
 
 // Gives the same paths with their states.
