@@ -26,7 +26,7 @@ constexpr Duration kSharesLimit =
 struct GroupShare {
   GroupReplica* replica = nullptr;
   proto::HeartbeatRequest request = {};
-  std::vector<uint32_t> verdicts;  // their indexes in the call
+  std::vector<uint32_t> verdicts;  // the positions of this group's shard checks in the call
   proto::HeartbeatReply reply = {};
 };
 
@@ -59,7 +59,7 @@ GroupShare share_of_group(GroupReplica& replica, const proto::HeartbeatRequest& 
   return share;
 }
 
-// Only a leader whose state is current may say that a verdict changes nothing.
+// Only a leader whose state is current may say that a shard check changes nothing.
 Task<> answer_share(GroupShare& share, ChunkWork::Work work, size_t& left, Event& all_done) {
   GroupReplica& replica = *share.replica;
   Result<void> fit;

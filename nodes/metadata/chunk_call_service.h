@@ -1,9 +1,9 @@
 #pragma once
 // ChunkCallService: what any metadata server of a partitioned cluster does for chunk servers. It
 // exchanges work and compares shard reports for the groups that this server leads, and gathers
-// pulses for the root group's leader. It answers only while that leader's briefing is fresh, since
-// the trust and the rollback guard are the root group's. partition/README.md has the protocol.
-// Owned by the metadata node; one thread.
+// keep-alive pulses for the root group's leader. It answers only while that leader's last status
+// reply is recent, since the trust and the rollback guard are the root group's. partition/README.md
+// has the protocol. Owned by the metadata node; one thread.
 
 #include <map>
 #include <memory>
@@ -54,10 +54,10 @@ class ChunkCallService {
   const TrustBook& trust_;
   HeartbeatOrder order_;
   std::unique_ptr<proto::ChunkServerBriefing> briefing_;
-  Instant asked_at_;    // when the last news were sent
-  Instant briefed_at_;  // when the news were sent that `briefing_` answered
+  Instant asked_at_;    // when the last status report was sent
+  Instant briefed_at_;  // when the status report that `briefing_` answers was sent
   std::unique_ptr<proto::LeaderTable> leaders_;
-  std::map<NodeId, Gathered> pulses_;  // until the root group's leader has them
+  std::map<NodeId, Gathered> pulses_;  // keep-alives held until the root group's leader has them
 };
 
 }  // namespace dogfs::nodes

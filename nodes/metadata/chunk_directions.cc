@@ -17,7 +17,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kSummaryHoldsFor = 1s;
-constexpr Duration kPulseDelayMax = 500ms;  // a gatherer keeps a pulse until its next news
+constexpr Duration kPulseDelayMax = 500ms;  // a relayed keep-alive waits for the next status report
 
 }  // namespace
 
@@ -113,7 +113,7 @@ proto::LeaderTable ChunkDirections::leaders() const {
   return table;
 }
 
-// This server has the heartbeats with news to answer, so it gathers no pulses.
+// The root leader already answers all full heartbeats, so other servers collect the keep-alives.
 std::string ChunkDirections::gatherer_of(NodeId node) const {
   const placement::ClusterMap& map = root_.group.state().cluster_map();
   if (!trusted_ || map.registered(placement::NodeKind::kChunk) < gather_pulses_from_) return "";

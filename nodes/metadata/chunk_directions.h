@@ -1,8 +1,8 @@
 #pragma once
 // ChunkDirections: how the root group's leader sends chunk servers to the other metadata servers.
-// It says who leads each group, who has work for which chunk server, and who gathers whose pulses.
-// It learns all that from the servers' news. partition/README.md has the protocol. Owned by the
-// metadata node; one thread.
+// It says who leads each group, who has work for which chunk server, and who gathers whose
+// keep-alive pulses. It learns all that from the servers' status reports. partition/README.md has
+// the protocol. Owned by the metadata node; one thread.
 
 #include <cstdint>
 #include <map>
@@ -36,10 +36,10 @@ class ChunkDirections {
                   GroupDirectory& directory, const RaftPeers& peers);
 
   bool in_force() const;
-  // Adds to the reply to a heartbeat whose testimony was heard.
+  // Adds routing to a heartbeat's reply. The heartbeat must have passed the rollback check.
   void direct(const proto::HeartbeatRequest& request, proto::HeartbeatReply& reply);
   void answer_news(const proto::GroupNews& news, proto::GroupNews& answer);
-  // Begins a new tenure, so that each chunk server sends a heartbeat in place of its next pulse.
+  // Changes the fencing token, so that each chunk server next sends a full heartbeat.
   void call_for_heartbeats();
 
  private:
@@ -60,12 +60,12 @@ class ChunkDirections {
   GroupReplica& root_;
   GroupDirectory& directory_;
   const RaftPeers& peers_;
-  // A random number for the time in which this server leads and its RollbackGuard keeps its mind.
-  // A term would not do: after a rollback, terms come again.
+  // A random fencing token. It changes when leadership or the RollbackGuard's verdict changes. A
+  // Raft term would not do, because terms repeat after a rollback.
   uint64_t tenure_ = 0;
   Term term_;
   bool trusted_ = false;
-  std::map<NodeId, Server> servers_;  // metadata servers whose news came a moment ago
+  std::map<NodeId, Server> servers_;  // metadata servers that reported recently
 };
 
 }  // namespace dogfs::nodes

@@ -98,7 +98,7 @@ Task<> GroupBalancer::run() {
   }
 }
 
-// A new leader has heard nobody for long, so it waits the whole time again.
+// A new leader does not know how long a server has been down, so the timeout starts again.
 void GroupBalancer::note_silence(GroupLayout& now) {
   if (std::exchange(term_, root_.group.term()) != root_.group.term()) {
     silent_since_.clear();
@@ -242,7 +242,7 @@ Task<Result<void>> GroupBalancer::split(Slot at) {
   request.set_status(true);
   const auto leads = co_await directory_.ask(child, std::move(request), kGroupChangeLimit);
   if (!leads) co_return fail(Code::kUnavailable, "group {} has no leader yet", child);
-  // After a long first election the group counts as missed, and no survey would ask it.
+  // After a long first election the group counts as unresponsive, and no status poll would ask it.
   proto::GroupStatus status;
   CO_TRY_VOID(rpc::parse(*leads, status));
   directory_.note(status);

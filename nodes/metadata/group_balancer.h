@@ -33,16 +33,16 @@ class GroupBalancer {
         keys_(keys) {}
 
   void register_with(rpc::Server& server);
-  // For ever.
+  // Balances the groups until cancelled.
   Task<> run();
-  // Of the cluster whose root group has these voters. Only the leader knows.
+  // The failures that the cluster tolerates with these root voters. Valid only on the leader.
   Survival survival(const std::vector<raft::Member>& servers) const;
 
  private:
   using Request = proto::ChangeGroupsRequest;
   using Reply = proto::ChangeGroupsReply;
 
-  // The sets stay while the servers do, so that the moves towards them come to an end.
+  // The target sets of servers. They change only with the servers, so that moves converge.
   struct ChosenSets {
     std::vector<raft::Member> servers;
     placement::Sites sites;
@@ -73,9 +73,9 @@ class GroupBalancer {
   OtherGroups& others_;
   KeyWatch& keys_;
   std::optional<ChosenSets> chosen_;
-  Term term_;  // in which silent_since_ was gathered
+  Term term_;  // the term in which silent_since_ was collected
   std::map<raft::Member, Instant> silent_since_;
-  std::map<GroupId, Instant> moving_until_;  // the limit of the call of move() that has its turn
+  std::map<GroupId, Instant> moving_until_;  // the deadline of each group's running move()
   Instant splits_until_;
   Instant paused_until_;  // no automatic split or move starts before this time
 };

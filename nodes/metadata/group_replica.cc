@@ -127,7 +127,7 @@ Task<> GroupReplica::follow_root() {
   }
 }
 
-// --- Status and news ---
+// --- Status reports ---
 
 proto::GroupStatus GroupReplica::status() {
   const metadata::Tables& tables = group.state().tables();
@@ -161,7 +161,7 @@ void GroupReplica::describe_members(proto::GroupStatus& status) const {
   status.moving = now.joint() || wanted.voters != now.voters ||
                   now != core.log().configuration_at(core.commit()) ||
                   group.state().tables().local().group().unconfirmed;
-  // A leader of an earlier version could not bring a group back to a tombstone.
+  // A leader of an earlier version could not restore a replica that has dropped its state.
   if (!status.moving && now.learners.empty() &&
       group.state().tables().settings().settings.cluster_version >= metadata::kLocalGroupsVersion)
     status.settled_at = core.commit();

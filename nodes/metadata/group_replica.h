@@ -58,13 +58,13 @@ class GroupReplica {
   };
   GroupReplica(const Shared& shared, MetadataGroup& group, MetadataState& state);
 
-  // For ever.
+  // Runs the group's background loops until cancelled.
   Task<> run();
 
   // The group's status. Call it on the leader only.
   proto::GroupStatus status();
   Task<Result<std::string>> answer(proto::GroupRequest request);
-  // Takes news from the root group's leader. For all groups but the root group.
+  // Handles the root leader's reply to a status report. Not for the root group itself.
   void hear(const proto::GroupNews& news);
 
   MetadataGroup& group;

@@ -37,7 +37,7 @@ class JointExports {
   Task<Result<FrozenGroups>> freeze_by_locks();
   Task<Result<FrozenGroups>> freeze();
   Task<Result<uint64_t>> begin(std::optional<FrozenGroups> held);
-  // Nothing: the export goes on without a tree snapshot.
+  // Returns nothing if the export has to go on without a tree snapshot.
   Task<std::optional<FrozenGroups>> freeze_with_snapshot(std::string name);
   Task<Result<void>> keep(uint64_t id, size_t first);
   Task<Result<proto::ExportPart>> part_of(GroupId group, proto::ExportQuestion question);

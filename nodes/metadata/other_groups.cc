@@ -145,7 +145,7 @@ void OtherGroups::share_unreadable_blocks(proto::GroupNews& answer) {
   root_.unreadable_files.hear_of_all_groups(std::move(blocks));
 }
 
-// An answer may reveal a further group. Nobody waits for a group that has long been silent.
+// An answer may reveal a further group. Nobody waits for a group that has long been unresponsive.
 Task<> OtherGroups::survey() {
   for (std::set<GroupId> asked;;) {
     std::vector<GroupId> groups = others();
@@ -210,7 +210,7 @@ void OtherGroups::add_to(metadata::ClusterStatus& status) const {
   for (const GroupId group : others()) add_sums(directory_.last_status(group), status);
 }
 
-// The report counts as surveyed only if every group has reported, with the present cluster map.
+// The report counts as complete only if every group has reported, with the present cluster map.
 void OtherGroups::add_to(proto::RepairReport& report) const {
   const MapVersion version = root_.group.state().cluster_map().version();
   for (const GroupId group : others()) {

@@ -41,7 +41,7 @@ class OtherGroups {
   // directory that has lost its place is set aside, and a group that needed it would be lost.
   Result<void> check_can_spare(const raft::Member& leaver) const;
 
-  // Takes the deletions and verdicts of other groups out of the request.
+  // Takes the deletions and shard checks of other groups out of the request.
   using Parts = std::map<GroupId, proto::HeartbeatRequest>;
   Parts take_parts(proto::HeartbeatRequest& request) const;
   // Sends each group its part, and merges the answers. False: some verdicts were not recorded.
@@ -63,7 +63,7 @@ class OtherGroups {
   Env& env_;
   GroupReplica& root_;
   GroupDirectory& directory_;
-  Term term_;  // in which this server led when it last heard news
+  Term term_;  // this server's term as leader at the last status report
 };
 
 }  // namespace dogfs::nodes

@@ -82,7 +82,7 @@ Task<> ReplicaRouter::exchange_news() {
     if (group != kRootGroup) hosted.replica->hear(news);
 }
 
-// A removed member may never learn of its removal from its group, so the news decides.
+// A removed member may never hear of that from its group, so the root leader's status decides.
 void ReplicaRouter::hibernate_or_wake(const proto::GroupStatus& status) {
   const auto hosted = replicas_.find(status.id);
   if (hosted == replicas_.end() || status.id == kRootGroup) return;

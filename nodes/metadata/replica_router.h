@@ -1,7 +1,7 @@
 #pragma once
 // ReplicaRouter: the GroupReplica of each group that this server hosts. It gives each request to
-// its group, and exchanges news with the root group's leader. Owned by the metadata node; one
-// thread.
+// its group, and exchanges status reports with the root group's leader. Owned by the metadata node;
+// one thread.
 
 #include <functional>
 #include <map>
@@ -26,10 +26,10 @@ class ReplicaRouter {
   std::vector<GroupReplica*> leading() const;
   // The memory of all hosted rows, as the MemoryGauge counts it.
   uint64_t table_bytes() const;
-  // The handler with which the root group's leader answers a server's news.
+  // The handler with which the root group's leader answers a server's status report.
   using AnswerNews = std::function<proto::GroupNews(const proto::GroupNews&)>;
   void set_news_answer(AnswerNews answer) { answer_news_ = std::move(answer); }
-  // `tell` adds to this server's news before they are sent, and `hear` sees the answer.
+  // `tell` adds to this server's status report before it is sent, and `hear` sees the reply.
   struct NewsPartner {
     std::function<void(proto::GroupNews&)> tell;
     std::function<void(const proto::GroupNews&)> hear;
@@ -37,7 +37,7 @@ class ReplicaRouter {
   void set_news_partner(NewsPartner partner) { partner_ = std::move(partner); }
 
   void register_with(rpc::Server& server);
-  // For ever.
+  // Runs all replicas and sends their status reports, until cancelled.
   Task<> run();
   void describe(Metrics& metrics) const;
 
@@ -61,7 +61,7 @@ class ReplicaRouter {
   HostedGroups& hosted_;
   std::map<GroupId, Hosted> replicas_;
   GroupReplica* root_ = nullptr;
-  Nursery* children_ = nullptr;  // while run() does
+  Nursery* children_ = nullptr;  // set only while run() is active
   AnswerNews answer_news_;
   NewsPartner partner_;
 };

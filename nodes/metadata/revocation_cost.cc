@@ -17,7 +17,7 @@ namespace {
 
 constexpr Duration kVoterProbeLimit = waits::kSearch + waits::kGlance;
 
-// Such a server may still answer, since it need not have heard of its revocation.
+// A revoked server may still answer, since it need not have heard of its revocation.
 std::set<NodeId> nodes_without_valid_key(const trust::State& state) {
   std::set<NodeId> nodes;
   for (const auto& [key, server] : state.servers) nodes.insert(server.node);

@@ -1,6 +1,6 @@
 #pragma once
 // RevocationCost: what the cluster would lose with the servers that a revocation locks out: the
-// quorum of a metadata group, readable blocks, or the room for new files. The other servers are
+// quorum of a metadata group, readable blocks, or the space for new files. The other servers are
 // asked anew, because the cluster map takes seconds to notice a death. Owned by the metadata node,
 // and used on the leader; one thread.
 
@@ -30,7 +30,7 @@ class RevocationCost {
   };
   explicit RevocationCost(const Parts& parts) : parts_(parts) {}
 
-  // A line for each loss, and for each check that could not be made. Empty: nothing would be lost.
+  // Returns a line for each loss, and for each check that could not be made. Empty if it is safe.
   Task<std::vector<std::string>> of(trust::State before, trust::State after);
 
  private:

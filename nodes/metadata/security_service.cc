@@ -25,7 +25,7 @@ using trust::Mode;
 using trust::Standing;
 using trust::State;
 
-constexpr Duration kCallerBlocksFor = 60s;  // so long a caller without a known key blocks `require`
+constexpr Duration kCallerBlocksFor = 60s;  // how long an unauthenticated caller blocks `require`
 constexpr Duration kCallerShownFor = 15min;
 
 std::string key_text(const crypto::Key& key) {
@@ -52,7 +52,7 @@ bool comes_from_console(const trust::Principal& caller, const ChangeTrustRequest
 }
 
 // The current root key is sent again to endorse a new authority. That must not retire the old keys
-// of a replacement under way.
+// of a replacement in progress.
 Result<void> replace_root_keys(const proto::RootKeys& given, State& state, ChangeTrustReply& plan) {
   std::vector<trust::ClientKey> keys;
   for (const proto::RootKey& row : given.keys())
@@ -108,7 +108,7 @@ Result<void> ask_to_renew(const std::string& name, State& state, ChangeTrustRepl
   return plan.lines.empty() ? fail(no_such_server()) : Result<void>();
 }
 
-// Revokes all keys of the node, because a renewal under way would give a thief a new key.
+// Revokes all keys of the node, because a renewal in progress would give a thief a new key.
 Result<void> revoke_keys(const std::string& name, State& state, ChangeTrustReply& plan) {
   for (auto& [key, server] : state.servers) {
     if (!is_meant(name, key, server) || server.standing == Standing::kReplaced) continue;

@@ -97,7 +97,7 @@ Result<std::set<NodeId>> ServerService::find(const proto::ChangeServersRequest& 
   return servers;
 }
 
-// A draining server that dies stays in the state kDraining, so its silence is looked up here.
+// A draining server that dies stays in the state kDraining, so its liveness is looked up here.
 repair::Silence ServerService::silence() const {
   repair::Silence silence;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
@@ -235,7 +235,7 @@ rpc::Reply ServerService::answer(const Outlook& outlook) const {
   reply.unreadable = effect.unreadable();
   reply.at_risk = effect.at_risk();
   reply.without_place = effect.without_place();
-  // Stand-ins replace servers that are down, not servers that are full.
+  // Temporary replicas replace servers that are down, not servers that are full.
   const metadata::ClusterSettings settings = state.settings_in_force();
   const uint32_t usual = settings.policy.min_shards();
   reply.writable =

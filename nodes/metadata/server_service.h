@@ -44,7 +44,7 @@ class ServerService {
         others_(others) {}
 
   void register_with(rpc::Server& server);
-  // The blocks of all groups. kUnavailable.
+  // Visits the blocks of all groups. Returns kUnavailable if a group does not answer.
   Task<Result<void>> visit_blocks(repair::VisitBlock add);
 
  private:

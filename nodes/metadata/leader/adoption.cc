@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr size_t kCandidatesMax = 100'000;  // for each server
+constexpr size_t kCandidatesMax = 100'000;  // the limit per chunk server
 
 }  // namespace
 

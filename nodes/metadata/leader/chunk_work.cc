@@ -18,7 +18,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// After so many budgets the chunk server sends the rest of its page again.
+// After this many row budgets the leader stops, and the chunk server resends the rest of the page.
 constexpr int kBudgetsPerReportPage = 16;
 constexpr Duration kRestInReportPage = 5ms;
 
@@ -40,7 +40,7 @@ std::set<BlockId> blocks_in_progress(const proto::HeartbeatRequest& request,
   return {request.working_on.begin(), request.working_on.end()};
 }
 
-// Cuts the page down to these slots. Returns the block id at which the page now ends, or 0 if its
+// Trims the page down to these slots. Returns the block id at which the page now ends, or 0 if its
 // end is unchanged.
 BlockId cut_to_slots(proto::ShardReportRequest& page, metadata::SlotRange slots) {
   std::erase_if(page.shards,
@@ -140,7 +140,7 @@ void ChunkWork::add_work(NodeId node, proto::HeartbeatReply& reply) {
   for (const auto& task : parts_.repair.take(node)) reply.repair_tasks.push_back(task);
 }
 
-// Orders for garbage come first. Orphans get the room that is left.
+// Orders to delete garbage come first. Orphans fill the rest of the reply.
 void ChunkWork::add_orders(NodeId node, proto::HeartbeatReply& reply) const {
   const size_t most = limits::kDeletionsPerHeartbeatMax;
   const auto garbage = parts_.deletion.orders_for(node, most);
@@ -160,19 +160,19 @@ Task<bool> ChunkWork::record_deleted(metadata::AckDeleted deleted) {
   co_return done.has_value();
 }
 
-// Most verdicts change nothing: they cost no log entry, and no new survey of the blocks.
+// Most shard checks change nothing, and then cost no log entry and no new scan of the blocks.
 Task<size_t> ChunkWork::record_verdicts(NodeId node, std::vector<metadata::ShardVerdict> verdicts) {
   const size_t count = verdicts.size();
-  // Shard reports omit unreadable shards, so only a verdict reveals a damaged orphan.
+  // Shard reports omit unreadable shards, so only a shard check reveals a damaged orphan.
   for (const auto& verdict : verdicts)
     if (!verdict.sound)
       parts_.orphans.suspect(node, {.block = verdict.block,
                                     .index = verdict.index,
                                     .generation = verdict.generation,
                                     .until = {}});
-  // An earlier proposal of the same verdicts may have been applied after it timed out.
+  // An earlier proposal of the same shard checks may have been applied after it timed out.
   if (verdicts_in_doubt_.erase(node) > 0) parts_.repair.shards_changed();
-  // The block may have moved to a new group. The server repeats its verdicts, which are routed
+  // The block may have moved to a new group. The server repeats its shard checks, which are routed
   // there once the split is known.
   const metadata::SlotRange slots = parts_.group.state().tables().local().slots();
   for (const auto& verdict : verdicts)
@@ -183,7 +183,7 @@ Task<size_t> ChunkWork::record_verdicts(NodeId node, std::vector<metadata::Shard
   if (verdicts.empty()) co_return count;
   const metadata::JudgeShards entry{node, std::move(verdicts)};
   const uint32_t version = parts_.group.state().settings().cluster_version;
-  // An old build would stop at the entry. The server repeats its verdicts until the upgrade.
+  // An old build would stop at the entry. The server repeats its shard checks until the upgrade.
   if (!metadata::check_version({.operation = entry}, version)) co_return 0;
   verdicts_in_doubt_.insert(node);  // before the wait, which may be cancelled
   const auto done = co_await parts_.group.propose(entry);

@@ -1,6 +1,6 @@
 #pragma once
 // ChunkWork: what the leader of one group does with a chunk server's heartbeats and shard reports:
-// it records deletions and verdicts, compares shards with rows, and hands out orders and tasks.
+// it records deletions and shard checks, compares shards with rows, and hands out orders and tasks.
 // Owned by the GroupReplica; one thread.
 
 #include <cstdint>
@@ -39,7 +39,7 @@ class ChunkWork {
   };
   ChunkWork(Env& env, const Parts& parts) : env_(env), parts_(parts) {}
 
-  // Passes the heartbeat's testimony to the RollbackGuard. Errors of RollbackGuard::hear.
+  // Passes the heartbeat's log position to the RollbackGuard. Errors of RollbackGuard::hear.
   Task<Result<void>> hear(proto::HeartbeatRequest request);
   // Call it after hear(), for a heartbeat that fetches no work.
   void note(const proto::HeartbeatRequest& request);
@@ -48,13 +48,13 @@ class ChunkWork {
   enum class Work : uint8_t { kHandedOut, kHeld };
   Task<> answer(proto::HeartbeatRequest request, proto::HeartbeatReply& reply,
                 Work work = Work::kHandedOut);
-  // Compares as much of the page as lies in this group.
+  // Compares the part of a shard report's page that belongs to this group.
   Task<Result<proto::ShardReportReply>> compare_page(proto::ShardReportRequest page);
-  // Some chunk server has an order or a task to fetch, or has yet to testify.
+  // Whether some chunk server has work to fetch, or has yet to report its last seen log position.
   bool wants_heartbeats() const;
-  // The same of one chunk server.
+  // Like wants_heartbeats(), for one chunk server.
   bool awaits(NodeId node) const;
-  // The log position that chunk servers may remember; none while the RollbackGuard does not vouch.
+  // The log position that chunk servers may remember; nothing until a rollback is ruled out.
   std::optional<proto::LogMark> vouched_mark() const;
 
  private:

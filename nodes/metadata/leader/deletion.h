@@ -35,13 +35,13 @@ class DeletionTerm {
     metadata::BlockSet garbage;
     std::set<metadata::FormerName> formers;
   };
-  // A block waits in a queue of each server that has a shard. The first end of a grace counts, so
-  // a disk that fills up shortens the waits that have begun.
+  // A block waits in a queue of each server that has a shard. The earliest expiry counts, so a disk
+  // that fills up shortens the waits that have begun.
   using QueueName = std::pair<NodeId, Grace>;
 
   std::map<QueueName, std::map<Instant, Batch>> queues_;
   metadata::BlockSet changed_;
-  std::optional<BlockId> swept_ = BlockId();  // through the garbage from before this term
+  std::optional<BlockId> swept_ = BlockId();  // cursor of the scan of earlier terms' garbage
   BlockId held_up_seen_;
   Instant next_removal_{};
 };
@@ -57,9 +57,9 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   std::vector<Order> orders_for(NodeId node, size_t limit) const;
   bool has_orders() const;
   bool has_orders_for(NodeId node) const;
-  // Something waits out its grace.
+  // Whether any garbage is waiting for its grace period to end.
   bool waiting() const { return is_active() && !garbage().waiting().empty(); }
-  // The bytes that are to leave the disks of that server.
+  // The bytes that are waiting to be deleted from this server's disks.
   proto::FreeingReport freeing(NodeId node) const;
 
  private:
@@ -93,10 +93,10 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   std::optional<metadata::AckDeleted> shards_that_hold_up();
 
   const DeletionOptions options_;
-  // Both of the turn under way.
+  // rest_owed_ and has_more_ describe the current round of the loop.
   Duration rest_owed_{};
   bool has_more_ = false;
-  bool clients_wrote_ = false;  // since the last turn ended
+  bool clients_wrote_ = false;  // clients have written since the last round ended
   Duration pause_{};
 };
 

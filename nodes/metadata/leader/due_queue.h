@@ -20,7 +20,7 @@ class DueQueue {
     erase(id);
     add(id, when);
   }
-  // Leaves an id that is in the queue at its time.
+  // Adds the id. An id that is already queued keeps its time.
   void add(const Id& id, Instant when) {
     if (times_.try_emplace(id, when).second) order_.emplace(when, id);
   }

@@ -33,7 +33,7 @@ class FoundConversions {
   };
 
   std::map<Name, Found, std::greater<>> found_;
-  std::optional<Name> next_;  // where the last budget ran out
+  std::optional<Name> next_;  // where due() resumes after running out of budget
 };
 
 }  // namespace dogfs::nodes

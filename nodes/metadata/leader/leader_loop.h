@@ -13,16 +13,16 @@ namespace dogfs::nodes {
 class LeaderLoop {
  public:
   virtual ~LeaderLoop() = default;
-  // For ever; does something only while this server leads.
+  // Runs until cancelled, but works only while this server leads.
   Task<> run();
 
  protected:
   LeaderLoop(Env& env, MetadataGroup& group) : env_(env), group_(group) {}
-  // This server leads, and the state is that of its present term.
+  // Whether this server leads, and the loop's state belongs to its current term.
   bool in_term() const { return group_.leads(term_); }
   // The budget ran out before the work did: the next turn follows after a short rest.
   void continue_soon() { continues_soon_ = true; }
-  // The same rest within a turn. Afterwards check in_term(), and take a new budget.
+  // Pauses briefly within a turn. Afterwards check in_term(), and take a new row budget.
   Task<> rest();
 
   Env& env_;
@@ -30,18 +30,18 @@ class LeaderLoop {
 
  private:
   virtual void renew_state() = 0;
-  // Before the first turn of a term.
+  // Called after each election, before the first turn().
   virtual Task<> begin_term() { co_return; }
   // One round of work. The term may end during any wait; the state lasts until the turn returns.
   virtual Task<> turn(Term term) = 0;
-  // Between the turn that has just ended and the next turn.
+  // How long to wait before the next turn().
   virtual Duration pause() const = 0;
 
   Term term_;
   bool continues_soon_ = false;
 };
 
-// A loop whose knowledge of one term is the members of `State`. Its own members outlast the term.
+// A LeaderLoop whose per-term `State` is reset at each election. Its other members are kept.
 template <class State>
 class LeaderLoopWith : public LeaderLoop, protected State {
  protected:

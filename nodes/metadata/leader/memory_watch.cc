@@ -52,7 +52,7 @@ Task<> MemoryWatch::ask(raft::Member member) {
       address, rpc::Method::kMetadataStatus, request, kMemoryAnswerLimit);
   Asked& asked = others_.at(member);
   asked = {.again_at = env_.now() + kAskForMemoryEvery};
-  // Another server may have taken its address.
+  // Another server may have taken this member's address.
   if (!answer || answer->message.store != member.store) co_return;
   const proto::MetadataStatusReply& said = answer->message;
   asked.overloaded = said.overloaded;

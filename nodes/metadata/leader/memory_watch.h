@@ -22,13 +22,13 @@ class MemoryWatch {
   MemoryWatch(Env& env, MemoryGauge& gauge, RaftPeers& peers, rpc::Client& client)
       : env_(env), gauge_(gauge), peers_(peers), client_(client) {}
 
-  // For ever, unless this server has no limit.
+  // Polls the members' use of memory until cancelled, unless this server has no limit.
   Task<> run(std::function<std::vector<MetadataGroup*>()> led);
 
   MemoryReading own() const { return gauge_.own(); }
   // Zeros for a member that has not answered lately, or whose build does not report.
   MemoryReading of(const raft::Member& member) const { return gauge_.of(member); }
-  // Of another member, by its last answer.
+  // Whether another member reported overload in its last answer.
   bool is_overloaded(const raft::Member& member) const;
 
  private:

@@ -9,9 +9,9 @@
 namespace dogfs::nodes {
 namespace {
 
-// A suspect is kept this long, for readers that were just given its location.
+// A suspected orphan is kept this long, for readers that were just given its location.
 constexpr Duration kGrace = 30s;
-// For each server. Further suspects are dropped, and the next report names them again.
+// The most suspected orphans per server. The rest are dropped, and the next report names them.
 constexpr size_t kRememberedMax = 100'000;
 
 }  // namespace
@@ -44,7 +44,7 @@ Task<> Orphans::order(NodeId node) {
   while (env_.buggify(kLeaderHeldUp)) co_await env_.sleep(kHoldUpStep);
   const auto ordered = co_await group_.propose(std::move(due));
   const auto* orphans = ordered ? std::get_if<metadata::StraysOrdered>(&*ordered) : nullptr;
-  if (orphans == nullptr) co_return;  // the next report names them again
+  if (orphans == nullptr) co_return;  // the next shard report names the suspects again
   for (const auto& shard : orphans->shards)
     ordered_[node][{shard.block, shard.index, shard.generation}] = shard.until;
 }

@@ -21,7 +21,7 @@ class OrphansTerm {
     Generation generation;
     auto operator<=>(const Name&) const = default;
   };
-  std::map<NodeId, DueQueue<Name>> suspected_;  // until the end of their grace
+  std::map<NodeId, DueQueue<Name>> suspected_;  // possible orphans, until their grace period ends
   std::map<NodeId, std::map<Name, PlacementVersion>> ordered_;
 };
 

@@ -71,7 +71,7 @@ Task<Result<proto::RegisterReply>> register_chunk_server(MetadataGroup& group, L
   if (operation.kind != placement::NodeKind::kChunk)
     co_return fail(Code::kDenied,
                    "a metadata server joins the group; only a chunk server registers");
-  // An old build would stop at the entry.
+  // An old build would stop at a log entry with start counts.
   if (group.state().settings().cluster_version < metadata::kReturnVersion) operation.starts.clear();
   CO_TRY_VOID(co_await check_runs_once(group, liveness, operation));
   CO_TRY_VOID(co_await check_name_is_free(group, liveness, operation));

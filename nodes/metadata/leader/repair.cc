@@ -18,15 +18,15 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr int kLooksWhileBusy = 5;  // the loop runs this many times as often while tasks are out
-constexpr int kRestPerSurvey = 4;   // times as long as the survey took
+constexpr int kRestPerSurvey = 4;   // the pause between block scans, as a multiple of a scan's time
 constexpr Duration kSurveyRestMax = 30s;
 constexpr size_t kLookedAtPerTurn = 4096;
 constexpr size_t kLookedAtPerHeartbeat = 128;
-constexpr uint32_t kFailingAfter = 2;  // attempts
+constexpr uint32_t kFailingAfter = 2;  // failed attempts before a repair is reported as failing
 constexpr size_t kTroubleBytesMax = 512;
 constexpr int kRepairPatienceFactorMax = 32;
-constexpr size_t kMovesMax = 10'000;     // that wait at a time
-constexpr size_t kUnreadableMax = 1000;  // that are named
+constexpr size_t kMovesMax = 10'000;     // the most shard moves that are queued at a time
+constexpr size_t kUnreadableMax = 1000;  // the most unreadable blocks that are listed by id
 constexpr int kLast = INT_MAX;           // the rank of blocks that are only moved
 constexpr Duration kClientsRecent = 2s;
 constexpr Duration kLeftCounts = 45s;  // an orphan's grace, plus the time to report its deletion
@@ -56,7 +56,7 @@ Task<> Repair::begin_term() {
   // A new leader may not have applied the last losses that the one before it recorded.
   while (in_term() && !co_await group_.host().read_barrier())
     co_await env_.sleep(options_.look_every);
-  // The first survey covers these blocks. After a restart they are all blocks of the log.
+  // The first full scan covers these blocks. After a restart they are all blocks of the log.
   changed_ = {};
 }
 
@@ -145,7 +145,7 @@ uint64_t Repair::server_signs() const {
   return digest.value();
 }
 
-// Changed rows need no survey. Changed servers do, and so does a change of their room.
+// Changed rows need no full scan of the blocks. Changed servers do, and so does their free space.
 bool Repair::survey_due() const {
   if (!surveyed_at_) return true;
   const Duration since = env_.now() - *surveyed_at_;
@@ -160,7 +160,7 @@ bool Repair::survey_due() const {
          (may_move_more_ || balance(options_.apart_percent).signs() != room_signs_seen_);
 }
 
-// Only a survey evens out the servers, because it counts the bytes of all moves together.
+// Only a full scan evens out the servers, because it counts the bytes of all moves together.
 void Repair::follow_changes(const metadata::RowBudget& budget) {
   if (changed_.empty()) return;
   const placement::FailureDomains domains(group_.state().cluster_map());
@@ -212,7 +212,7 @@ Task<> Repair::forget_empty() {
     if (node->changed != changed || !others_do_without_(*node)) continue;
     const metadata::SetNodeState gone{id, placement::NodeState::kGone, node->changed};
     env_.log().info("{} is dead and no block needs it: it counts as gone", node->name);
-    co_await group_.propose(gone);  // refused when it has come back
+    co_await group_.propose(gone);  // refused if the server has come back
   }
 }
 
@@ -345,7 +345,7 @@ void Repair::review() {
       finish(block, given);
     } else {
       ++attempts_[block];
-      // A new look would drop a move that only a survey proposes.
+      // Checking the block again would drop a move, which only a full scan proposes.
       if (!found_.moves.contains(block))
         changed_.insert(block);
       else if (attempts(block) >= kFailingAfter)
@@ -361,9 +361,9 @@ void Repair::review() {
 
 bool Repair::is_abandoned(BlockId block, const Given& given) const {
   const auto* worker = group_.state().cluster_map().find(given.task.shards.front().node);
-  // The log takes no shards for such a server.
+  // A repair onto a worker that is neither live nor suspect could not be committed.
   if (worker == nullptr || worker->state > placement::NodeState::kSuspect) return true;
-  if (given.in_progress) return false;  // the worker gives up when its bytes stop
+  if (given.in_progress) return false;  // the worker itself gives up on a stalled transfer
   const Backoff patience(options_.again_after, kRepairPatienceFactorMax * options_.again_after);
   return env_.now() - given.at >= patience.after(attempts(block));
 }
@@ -382,8 +382,8 @@ void Repair::finish(BlockId block, const Given& given) {
                   given.moves ? "moved" : "rebuilt", counted(given.task.shards.size(), "shard"));
 }
 
-// An urgent block that has failed once holds up no others, because it may never succeed. A survey
-// may yet find urgent blocks, so the others wait for its end.
+// An urgent block that has failed once holds up no others, because it may never succeed. A running
+// scan may yet find urgent blocks, so the others wait for its end.
 bool Repair::dispatch(size_t looks_max) {
   if (held_) return false;
   urgent_left_ = false;
@@ -491,7 +491,7 @@ bool Repair::has_capacity(const repair::Need& need, NodeId worker) const {
 std::vector<metadata::RepairTask> Repair::take(NodeId node) {
   std::vector<metadata::RepairTask> tasks;
   if (!in_term() || held_ || !at_work_.contains(node)) return tasks;
-  look_at_servers();  // a block may leave the queue for a state that is over by the next turn
+  look_at_servers();  // refresh first, or a block may leave the queue because of an outdated state
   review();
   dispatch(kLookedAtPerHeartbeat);
   for (auto& [block, given] : given_) {

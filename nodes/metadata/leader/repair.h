@@ -1,11 +1,12 @@
 #pragma once
-// Repair: decides which blocks are repaired, in which order, and by which server. The leader
-// looks at each block whose row changes, and surveys all blocks when servers come, go or fill up.
-// It queues the blocks that lack shards (core/repair), the least margin first. A heartbeat reply
-// hands each block to the chunk server that gets its first new shard; a server has a limited number
-// at a time. A failed repair is handed out again, to another server and with a growing delay. A
-// dead server that no row names any more is declared gone, but may still come back with its data
-// directory. A change of leader loses this state; the rows show the remaining work.
+// Repair: decides which blocks are repaired, in which order, and by which server. The leader looks
+// at each block whose row changes, and scans all blocks when servers come, go or fill up. It queues
+// the blocks that lack shards (core/repair), those with the least remaining redundancy (margin)
+// first. A heartbeat reply hands each block to the chunk server that gets its first new shard; a
+// server has a limited number at a time. A failed repair is handed out again, to another server and
+// with a growing delay. A dead server that no row names any more is declared gone, but may still
+// come back with its data directory. A change of leader loses this state; the rows show the
+// remaining work.
 //
 // When no shard is missing, shards are moved to better places (core/repair/balance.h). While
 // clients are served, each server works on about one block, however many are missing. Blocks
@@ -37,11 +38,11 @@ struct RepairOptions {
   // more loss would destroy do not wait.
   Duration rebuild_after = std::chrono::minutes(10);
   Duration look_every = std::chrono::milliseconds(500);
-  Duration survey_every = std::chrono::minutes(1);  // at most, for the balance
-  Duration again_after = std::chrono::seconds(30);  // doubles with each attempt
+  Duration survey_every = std::chrono::minutes(1);  // least interval of scans for balancing
+  Duration again_after = std::chrono::seconds(30);  // retry delay; doubles each time
   size_t per_server = 8;                            // large blocks at a time; small ones count less
-  size_t moves_per_server = 2;  // the same limit, for blocks that are only moved
-  // How much fuller than another a server may be, of its capacity; 0: no limit.
+  size_t moves_per_server = 2;  // like per_server, for blocks that are only moved
+  // The largest allowed gap between two servers' usage, in percent of capacity; 0: no limit.
   uint32_t apart_percent = 10;
 };
 
@@ -56,37 +57,37 @@ class RepairTerm {
     size_t weight = 0;   // its share of the worker's capacity
     bool moves = false;  // the block lacks no shard, and is only moved
     bool taken = false;
-    bool in_progress = false;  // by the worker's last heartbeat
-    bool row_changed = false;  // since the last review
+    bool in_progress = false;  // the worker's last heartbeat named the block
+    bool row_changed = false;  // the block's row changed since the last review()
   };
   // A pass over all blocks.
   struct Survey {
     repair::Balance balance;
     BlockId after;
     Instant begun;
-    bool for_servers = false;  // any block may have lost its margin
+    bool for_servers = false;  // servers changed, so any block may have lost redundancy
   };
 
-  std::map<NodeId, Instant> dead_;  // since when, as far as this leader knows
+  std::map<NodeId, Instant> dead_;  // since when each server is dead, as far as this leader knows
   repair::Silence silence_;
   repair::Findings found_;
   std::string exposed_to_;
-  metadata::BlockSet changed_;  // since they were last looked at
+  metadata::BlockSet changed_;  // blocks whose rows changed since they were last checked
   std::map<BlockId, Given> given_;
   std::map<BlockId, uint32_t> attempts_;  // failed attempts
   std::map<NodeId, size_t> at_work_;      // the total weight of each worker's tasks
   size_t all_at_work_ = 0;
   placement::Planned planned_;       // the bytes that the tasks will store on each server
-  std::set<BlockId> unsalvageable_;  // until servers come or go
+  std::set<BlockId> unsalvageable_;  // not retried until servers come or go
   uint64_t server_signs_seen_ = 0;
   std::string trouble_;
-  bool urgent_left_ = false;  // after the last dispatch
+  bool urgent_left_ = false;  // the last dispatch left urgent blocks in the queue
   std::map<NodeId, MapVersion> unneeded_;
   uint64_t repaired_ = 0;
   uint64_t signs_seen_ = 0;  // signs() when the findings were last complete
 
-  std::unique_ptr<Survey> survey_;  // under way
-  // These five refer to the beginning of the last survey.
+  std::unique_ptr<Survey> survey_;  // the running scan of all blocks, or null
+  // These five members are relative to the start of the last scan of all blocks.
   bool servers_changed_ = true;
   bool may_move_more_ = false;
   uint64_t repaired_seen_ = 0;
@@ -111,16 +112,16 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   void serves_clients(NodeId node) { servers_[node].served_clients = env_.now(); }
   // The repair rate limit that this server reported; 0: not known.
   uint64_t bytes_per_second(NodeId node) const;
-  // Shards were recorded as lost, or as found.
+  // Call when shards were recorded as lost or as found.
   void shards_changed() { ++shard_changes_; }
   // A worker names all its unfinished blocks. They are not handed out again, however long they
   // take.
   void working_on(NodeId node, const std::set<BlockId>& blocks);
   // A worker says why its last repair failed.
   void failed(NodeId node, std::string_view trouble);
-  // A worker found a stripe of this block with too few sound cells.
+  // A worker found a stripe of this block with too few intact cells.
   void unsalvageable(BlockId block);
-  // While held, no work is handed out and no server is given up; the survey goes on.
+  // While held, no work is handed out and no server is given up; the block scan goes on.
   void hold(bool held) { held_ = held; }
   // The tasks that this chunk server has not been sent yet. Finished tasks are replaced first.
   // Empty except on the leader.
@@ -135,7 +136,7 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   bool has_work() const { return !given_.empty(); }
   bool has_work_for(NodeId node) const { return at_work_.contains(node); }
   bool has_urgent() const { return in_term() && urgent_left_; }
-  // Set while another group has blocks without a margin. Only such blocks are handed out then.
+  // Set while another group has blocks without redundancy. Only such blocks are handed out then.
   void give_way(bool gives_way) { gives_way_ = gives_way; }
   // The dead servers that no block needs, with the versions of their rows.
   const std::map<NodeId, MapVersion>& unneeded() const { return unneeded_; }
@@ -187,7 +188,7 @@ class Repair final : public LeaderLoopWith<RepairTerm>, private RowFollower {
   void review();
   bool is_abandoned(BlockId block, const Given& given) const;
   void finish(BlockId block, const Given& given);
-  // True if blocks have left the queue, and it was not looked at to its end.
+  // Assigns queued blocks to workers. True if some left the queue and more remain unexamined.
   bool dispatch(size_t looks_max);
   bool give(BlockId block, int rank);
   bool has_capacity(const repair::Need& need, NodeId worker) const;

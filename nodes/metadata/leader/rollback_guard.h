@@ -3,7 +3,7 @@
 // servers are restored from snapshots. Such a log would give out block numbers again, and order
 // newer shards deleted.
 //
-// Chunk servers are the witnesses. Each has blocks, and remembers the furthest committed log
+// Chunk servers supply the evidence. Each has blocks, and remembers the furthest committed log
 // position that a leader told it. A position that this log lacks, or a block number or node id that
 // it never gave out, proves a rollback. The proof goes into the log, so that it holds for the next
 // leader and is gone when the current disks are put back. From then on the cluster is read-only and
@@ -29,7 +29,7 @@ namespace dogfs::nodes {
 // What a chunk server has seen of the log.
 struct Testimony {
   NodeId node;
-  Incarnation incarnation;  // of `furthest`; 0: the server remembers no position
+  Incarnation incarnation;  // the incarnation of `furthest`; 0: no position is remembered
   raft::LogPosition furthest;
   std::vector<BlockId> blocks;  // some of the server's blocks
 };
@@ -41,25 +41,25 @@ class RollbackGuard {
   // Ends when this server has followed another leader.
   Task<> run();
 
-  // On the leader: checks the testimony for a rollback. An error means that this server may no
-  // longer lead, and the chunk server must get no orders.
+  // On the leader: checks a chunk server's log position for a rollback. An error means that this
+  // server may no longer lead, and the chunk server must get no orders.
   Task<Result<void>> hear(Testimony testimony);
   // Notes a heartbeat, after hear(). `report_due`: the shard report may bring more evidence.
   void heard_heartbeat(NodeId node, bool report_due);
 
-  // A server with empty directories has joined, so it has no testimony to wait for.
+  // A server with empty directories has joined, so it has no log position to wait for.
   void joined(NodeId node) { heard_out_.insert(node); }
-  // Whether the testimony of this server is still needed.
+  // Whether the leader still waits for this chunk server's last seen log position.
   bool awaits(NodeId node) const { return !followed_ && !heard_out_.contains(node); }
   bool has_heard_everybody() const { return has_heard_all(placement::NodeState::kDraining); }
 
-  // Why the metadata are known to be old; empty: they are not.
+  // Describes the proof that the metadata were rolled back; empty if there is none.
   std::string evidence() const;
-  // Blocks may be given out, moved and deleted.
+  // Whether blocks may be allocated, moved and deleted, because no rollback is suspected.
   bool trusted() const;
   // Whether chunk servers may remember the present log position. If the current disks came back
-  // after a rollback, a position of this log would testify against them. So all witnesses are heard
-  // first.
+  // after a rollback, a position of this log would make them look rolled back. So all servers
+  // report first.
   bool vouches() const;
   // kPrecondition after a rollback; kUnavailable for an operation that has to wait for trusted().
   Result<void> check(const metadata::Operation& operation) const;
@@ -71,7 +71,7 @@ class RollbackGuard {
 
   // The group has started on this server while it ran, so its log is no copy.
   void is_new() { followed_ = true; }
-  // The evidence that this group found by itself, and the incarnation that the witness saw.
+  // The rollback evidence that this group found itself, and the incarnation that it refers to.
   std::string own_evidence() const;
   Incarnation seen() const { return proof_ ? proof_->seen : Incarnation(); }
   void hear_of_group(std::string evidence, Incarnation seen);
@@ -79,8 +79,8 @@ class RollbackGuard {
 
  private:
   struct Proof {
-    Incarnation at;    // of this log
-    Incarnation seen;  // by the witness; not below `at`
+    Incarnation at;    // the incarnation of this log
+    Incarnation seen;  // the incarnation that the chunk server saw; not below `at`
     std::string text;
   };
 
@@ -92,9 +92,9 @@ class RollbackGuard {
 
   Env& env_;
   MetadataGroup& group_;
-  // This server followed a leader for long enough that it heard the witnesses.
+  // This server followed a leader long enough for that leader to have checked for a rollback.
   bool followed_ = false;
-  // It saw a leader give out a block, so that leader trusted this log.
+  // This server saw a leader give out a block, so that leader trusted this log.
   bool saw_trusted_leader_ = false;
   std::map<NodeId, Instant> first_heard_;
   std::set<NodeId> heard_out_;

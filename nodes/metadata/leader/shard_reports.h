@@ -16,7 +16,7 @@ class ShardReports {
  public:
   struct Told {
     uint64_t reports = 0;  // complete reports
-    uint64_t missing = 0;  // in the last complete report
+    uint64_t missing = 0;  // missing shards in the last complete report
     uint64_t unknown = 0;
   };
 

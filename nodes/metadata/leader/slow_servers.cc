@@ -15,7 +15,7 @@ using placement::Slowness;
 
 constexpr size_t kWitnessesMin = 5;
 constexpr size_t kWitnessesMax = 16;
-constexpr uint32_t kLooksForWitnesses = 4;  // then they are called for
+constexpr uint32_t kLooksForWitnesses = 4;  // checks with a suspect before heartbeats are requested
 constexpr Duration kTransfersComparedFor = 3s;
 
 }  // namespace
@@ -71,14 +71,14 @@ void SlowServers::judge() {
   }
 }
 
-// Where all links are slow alike, the witnesses' own reports must not keep the tests going.
+// Where all links are slow alike, the reference servers' own reports must not keep the tests going.
 bool SlowServers::compares_transfers() const {
   return transfers_.wants_peers() && transfers_doubted_ &&
          env_.now() - *transfers_doubted_ < kTransfersComparedFor;
 }
 
-// Witnesses are the first servers to send a heartbeat. Where pulses replace most heartbeats, that
-// can take long.
+// The first servers to send a heartbeat become the reference for a comparison. Where keep-alives
+// replace most heartbeats, that can take long.
 void SlowServers::find_witnesses() {
   if (!links_.wants_peers() && !compares_transfers() && !solid_disks_.wants_peers() &&
       !hard_disks_.wants_peers()) {
@@ -98,7 +98,7 @@ const Outliers& SlowServers::peers_of(const Disk& disk) const {
   return disk.rotational ? hard_disks_ : solid_disks_;
 }
 
-// A server that has a sound disk for new shards passes its slow disks over by itself.
+// A server that has a healthy disk for new shards avoids its slow disks by itself.
 Slowness SlowServers::verdict(NodeId node, const Server& server) const {
   if (links_.slow({node}) || transfers_.slow({node})) return Slowness::kLinks;
   bool any_slow = false;
@@ -122,7 +122,7 @@ Task<> SlowServers::propose_marks() {
       env_.log().warning("{} has slow {}", node.name, placement::slowness_name(slow));
     const metadata::SetNodeState mark{
         .node = id, .state = node.state, .seen = node.changed, .slow = slow};
-    // A refusal means that the node or the leader changed meanwhile: the next look sees it.
+    // A refusal means that the node or the leader changed meanwhile: the next check sees it.
     (void)co_await group_.propose(mark);
     co_return;
   }

@@ -1,8 +1,8 @@
 #pragma once
-// SlowServers: the root leader's judgement of which disks and chunk servers are slow. It compares
-// the latencies in heartbeats (core/placement/outliers.h), tells each server which of its disks to
-// pass over, and proposes the marks of whole servers in the cluster map. A new leader begins with
-// the verdicts of the last one. Owned by the metadata node, which runs run(); one thread.
+// SlowServers: the root leader's detection of slow disks and chunk servers. It compares the
+// latencies in heartbeats (core/placement/outliers.h), tells each server which of its disks to pass
+// over, and proposes the marks of whole servers in the cluster map. A new leader begins with the
+// verdicts of the last one. Owned by the metadata node, which runs run(); one thread.
 
 #include <cstdint>
 #include <functional>
@@ -41,12 +41,12 @@ class SlowServersTerm {
   std::map<NodeId, Server> servers_;
   placement::Outliers links_;
   placement::Outliers transfers_;
-  std::optional<Instant> transfers_doubted_;  // when a report last gave a reason to compare them
+  std::optional<Instant> transfers_doubted_;  // when a report last suggested slow transfers
   placement::Outliers solid_disks_;
   placement::Outliers hard_disks_;
   std::set<NodeId> witnesses_;       // the servers that measure for a comparison
-  bool pulses_ = false;              // some servers were given a gatherer
-  uint32_t looks_with_suspect_ = 0;  // in a row
+  bool pulses_ = false;              // some servers send keep-alives instead of full heartbeats
+  uint32_t looks_with_suspect_ = 0;  // consecutive checks that found a suspect
 };
 
 class SlowServers final : public LeaderLoopWith<SlowServersTerm> {
@@ -56,8 +56,8 @@ class SlowServers final : public LeaderLoopWith<SlowServersTerm> {
       : LeaderLoopWith(env, group), call_for_heartbeats_(std::move(call_for_heartbeats)) {}
 
   void hear(const placement::Node& node, const proto::HeartbeatRequest& request);
-  // Adds the verdicts to a reply that is otherwise complete. A server whose reports are needed
-  // loses its gatherer, because pulses carry no latencies.
+  // Adds the verdicts to a reply that is otherwise complete. A server whose reports are needed goes
+  // back to full heartbeats, because keep-alives carry no latencies.
   void answer(NodeId node, proto::HeartbeatReply& reply);
   // Adds the latencies of the server's links and of its peers to its row in the status.
   void describe(proto::DiskReports& row) const;

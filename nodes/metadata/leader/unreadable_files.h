@@ -1,9 +1,9 @@
 #pragma once
 // UnreadableFiles: the paths of some unreadable files, for the cluster's status. Repair knows only
 // the blocks, and no index leads from a block to its files. So the leader scans all rows, in
-// slices, whenever the set of unreadable blocks changes. A file may use blocks of any group.
-// The group of its name holds its row or a copy, so each group looks for the blocks of all groups.
-// A block of a span harms the files above that span, as far as their rows are in the span's group.
+// slices, whenever the set of unreadable blocks changes. A file may use blocks of any group. The
+// group of its name holds its row or a copy, so each group looks for the blocks of all groups. A
+// block of a span affects the files above that span, as far as their rows are in the span's group.
 // Owned by the GroupReplica; one thread.
 
 #include <functional>
@@ -31,7 +31,7 @@ class UnreadableFilesTerm {
   std::set<BlockId> blocks_;  // the blocks that `paths_` was computed for
   std::vector<std::string> paths_;
   Instant next_scan_{};
-  std::map<InodeId, Place> places_;  // of files, and of the directories above
+  std::map<InodeId, Place> places_;  // parent and name of the files and their ancestors
 };
 
 class UnreadableFiles final : public LeaderLoopWith<UnreadableFilesTerm> {
@@ -42,14 +42,14 @@ class UnreadableFiles final : public LeaderLoopWith<UnreadableFilesTerm> {
       : LeaderLoopWith(env, group), repair_(repair) {}
 
   void hear_of_all_groups(std::set<BlockId> blocks) { of_all_groups_ = std::move(blocks); }
-  // Sorted. May be some seconds out of date.
+  // The paths of unreadable files, sorted. May be some seconds out of date.
   const std::vector<std::string>& paths() const { return paths_; }
 
  private:
   using Visit = std::function<void(const metadata::key::Parsed&, std::string_view row)>;
 
   using Harms = std::function<bool(const metadata::FileRow&)>;
-  // Rows that need a lost block. A file that remembers the place of its name has it here.
+  // The rows that need a lost block. `remembered` has the parent and name of files that store them.
   struct Harmed {
     std::set<InodeId> files;
     std::set<InodeId> spans;

@@ -15,7 +15,7 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr Duration kListenFor = 4s;  // for calls of an existing cluster, before a bootstrap
+constexpr Duration kListenFor = 4s;  // the wait for calls from an existing cluster before bootstrap
 constexpr Duration kAskOthersEvery = 500ms;
 constexpr Duration kAskOthersLimit = waits::kAnswer;
 constexpr Duration kSayEvery = std::chrono::minutes(1);

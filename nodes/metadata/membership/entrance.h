@@ -29,13 +29,13 @@ namespace dogfs::nodes {
 struct EntranceOptions {
   NodeId node;
   Address listen;
-  Address advertise;                             // where others reach it
-  std::string directory = "the data directory";  // what errors call it
+  Address advertise;                             // the address at which others reach this server
+  std::string directory = "the data directory";  // the directory's name in error messages
   std::vector<Address> others;                   // metadata servers, to be asked
   bool founds = false;  // bootstrap a cluster if no server knows this one; `others` is empty then
   ClusterId cluster;    // the id of the cluster to bootstrap; 0: a random id
-  std::function<void()> listening = [] {};  // called when it serves
-  std::string name{};                       // of this server, for its certificate
+  std::function<void()> listening = [] {};  // called once the server is listening
+  std::string name{};                       // this server's name, for its certificate
   TrustOptions trust{};
 };
 
@@ -43,7 +43,7 @@ struct Entry {
   ClusterId cluster;
   bool founds = false;                      // this server bootstraps the cluster, alone
   std::vector<Address> others;              // metadata servers that were not known before
-  std::optional<placement::Policy> policy;  // of the new cluster, if an operator named one
+  std::optional<placement::Policy> policy;  // the new cluster's policy, if an operator set it
 };
 
 // Waits as long as it takes. kExists, kPrecondition: this server was told to bootstrap a cluster,

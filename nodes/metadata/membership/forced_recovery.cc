@@ -20,7 +20,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// The log begins after it: without it, the log is worth nothing.
+// The log begins after the snapshot, and is useless without it.
 Task<Result<void>> check_snapshot(Env& env, Survivor survivor) {
   const raft::SnapshotMeta meta = survivor.snapshot;
   if (!meta.last.index) co_return Result<void>();
@@ -53,8 +53,9 @@ Task<Result<Survivor>> read_survivor(Env& env, chunk::StoreIdentity identity) {
   co_return survivor;
 }
 
-// An election that it wins by itself, the new membership in force at once, and the command that
-// raises the incarnation. They are committed when the server starts, with all before them.
+// The records of a recovery: an election that the survivor wins alone, the new membership in force
+// at once, and the command that raises the incarnation. They are committed when the server starts,
+// with all before them.
 raft::PersistRequest new_beginning(const Survivor& survivor) {
   const Term term = survivor.hard_state.term.next();
   metadata::Command raise;
@@ -98,7 +99,7 @@ Task<Result<Survivor>> recover_from(Env& env) {
 
 Task<Result<void>> begin_anew(Env& env, chunk::StoreIdentity identity,
                               std::map<GroupId, raft::PersistRequest> requests) {
-  // Whoever knew of its starts is given up.
+  // The start counts are obsolete, because all servers that knew them are given up.
   if (auto gone = co_await env.disk().remove(kStartsFile);
       !gone && !gone.error().is(Code::kNotFound))
     co_return fail(gone.error());

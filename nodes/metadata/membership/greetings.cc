@@ -14,7 +14,7 @@ namespace {
 
 constexpr Duration kGreetEvery = 1s;
 constexpr Duration kGreetLimit = waits::kOpinion;
-constexpr Duration kPatience = 1s;  // the longest wait for silent members before taking part
+constexpr Duration kPatience = 1s;  // the longest wait for other members before taking part
 constexpr Duration kGreetAgain = 50ms;
 
 // Whether this error may be the answer of an older build, which does not count starts.

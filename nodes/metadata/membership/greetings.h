@@ -2,9 +2,9 @@
 // Greetings: messages between the members of the root group, outside Raft. A member that starts
 // announces its start count (nodes/metadata/raft/start_book.h). Another member objects if it knows
 // of a later start, or leads and knows that the sender held more of the log. The directory is then
-// a restored copy, and takes no part in the group. Silent members are greeted repeatedly, and so
-// are all members while there is no leader. In this way a member that lost its directory, and with
-// it the configuration, learns where its group is (entrance.h). A member without a leader also
+// a restored copy, and takes no part in the group. Unresponsive members are greeted repeatedly, and
+// so are all members while there is no leader. In this way a member that lost its directory, and
+// with it the configuration, learns where its group is (entrance.h). A member without a leader also
 // greets its --join addresses, and those that the answers name: all members may have moved.
 //
 // Owned by the metadata node, which sets before_taking_part() as its RaftServer's gate; one thread.
@@ -41,7 +41,7 @@ class Greetings {
   // Returns when enough members have heard of this start, or after a second. Never returns if the
   // directory is a restored copy.
   Task<> before_taking_part();
-  // For ever.
+  // Keeps greeting unresponsive members, until cancelled.
   Task<> run();
 
  private:

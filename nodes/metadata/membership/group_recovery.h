@@ -24,14 +24,14 @@ struct SurvivingDirectory {
   std::function<Result<void>(const DirectoryWork&)> run;
 };
 
-// Gets the plan for a partitioned cluster, and may refuse it.
+// A callback that gets the recovery plan of a partitioned cluster, and may refuse it.
 using BeforeWriting = std::function<Result<void>(const std::vector<std::string>&)>;
 
-// Recovers a cluster of one group (forced_recovery.h) or of several, and returns what was lost
-// and done, in lines for a person. With `dry_run` nothing is written. Errors as of
-// inspect_survivor(); kPrecondition: no survivor holds some group, or a directory is from before an
-// earlier recovery; kInvalid: the directories are not of different servers of one cluster.
-// Without `force`, also kPrecondition: a survivor has no valid key.
+// Recovers a cluster of one group (forced_recovery.h) or of several, and returns what was lost and
+// done, in lines for a person. With `dry_run` nothing is written. Errors as for inspect_survivor();
+// kPrecondition: no survivor holds some group, or a directory is from before an earlier recovery;
+// kInvalid: the directories are not of different servers of one cluster. Without `force`, also
+// kPrecondition: a survivor has no valid key.
 Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDirectory>& directories,
                                                  bool dry_run,
                                                  const BeforeWriting& before_writing = {},

@@ -14,7 +14,7 @@ namespace dogfs::nodes {
 
 using PeerAddresses = std::map<NodeId, Address>;
 
-// Nothing when there is no file, or none that can be read: it is a hint.
+// Returns no addresses if the file is missing or unreadable, since it is only a hint.
 Task<PeerAddresses> read_peer_file(Env& env);
 // Durable when it returns.
 Task<Result<void>> write_peer_file(Env& env, PeerAddresses addresses);

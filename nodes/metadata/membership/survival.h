@@ -1,6 +1,7 @@
 #pragma once
-// Survival: the losses that all groups of a cluster outlast, for the plan of a change of members.
-// A plain value, which the root group's leader computes from its last news of the groups.
+// Survival: the failures that all groups of a cluster tolerate, for the plan of a change of
+// members. A plain value, which the root group's leader computes from the groups' last status
+// reports.
 
 #include <cstddef>
 #include <string>
@@ -8,7 +9,7 @@
 namespace dogfs::nodes {
 
 struct Survival {
-  size_t losses = 0;       // of any metadata servers
+  size_t losses = 0;       // how many arbitrary metadata servers may fail
   std::string limit = {};  // ", since group 1 has 3 voters"; empty if the root group is the limit
   std::string exposure = {};  // "group 1 stops if zone a fails"; may be empty
 };

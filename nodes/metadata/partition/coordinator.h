@@ -29,7 +29,7 @@ class Coordinator {
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 
-  // For ever; finishes the decisions of earlier leaders. The other methods need it running.
+  // Finishes earlier leaders' transactions, until cancelled. The other methods need it running.
   Task<> run(Nursery& children);
 
   // Errors of execute(), read() and freeze(): kNotLeader; kUnavailable, with nothing done, if a
@@ -57,10 +57,10 @@ class Coordinator {
     Attempt attempt;
     metadata::Reach reach;
     uint64_t export_id = 0;
-    std::vector<metadata::Want> wants = {};  // of all tries so far
+    std::vector<metadata::Want> wants = {};  // the locks wanted by all attempts so far
     bool only_reads = false;
     uint32_t version = 0;                // the cluster version at which `wants` were found
-    RetryQueue::Place* place = nullptr;  // of a command
+    RetryQueue::Place* place = nullptr;  // the command's place in the retry queue
   };
 
   // The log entry that a command's last attempt has made ready.
@@ -69,7 +69,7 @@ class Coordinator {
     std::vector<metadata::ReadSet> read_sets;
   };
 
-  // False: another transaction is in the way, or the cluster was upgraded meanwhile.
+  // Returns false if another transaction conflicts, or the cluster was upgraded meanwhile.
   Task<Result<bool>> lock_all(Running& running, Plan& plan);
   Task<bool> review_wants(Running& running, Plan& plan);
   Task<Result<bool>> lock(Running& running, Plan& plan, std::vector<metadata::Want> wants);
@@ -91,7 +91,7 @@ class Coordinator {
   Env& env_;
   MetadataGroup& group_;
   GroupDirectory& directory_;
-  Nursery* children_ = nullptr;  // while run() does
+  Nursery* children_ = nullptr;  // set only while run() is active
   uint64_t next_number_ = 0;
   std::set<metadata::TransactionId> running_;
   std::set<metadata::TransactionId> installing_;

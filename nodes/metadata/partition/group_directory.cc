@@ -40,7 +40,7 @@ void GroupDirectory::note(const proto::GroupStatus& status) {
   if (status.id.value > status.last_slot || status.last_slot >= metadata::kSlots) return;
   learn({static_cast<uint16_t>(status.id.value), static_cast<uint16_t>(status.last_slot)});
   Known& entry = known(status.id);
-  // An earlier term counts only if the later leader has fallen silent, as after a rollback.
+  // An earlier term counts only if the later leader has stopped answering, as after a rollback.
   if (status.term < entry.status->term && available(status.id)) return;
   *entry.status = status;
   if (status.available) entry.heard = env_.now();

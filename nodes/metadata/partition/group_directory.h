@@ -66,15 +66,15 @@ class GroupDirectory {
   // As leader_reply(), with the ids of all groups.
   rpc::Reply reply_with_groups(LogIndex index, std::string_view body) const;
 
-  // Errors as of MetadataCalls::ask; they name the group. Slow links stretch `limit`.
+  // Errors as for MetadataCalls::ask; they name the group. Slow links extend `limit`.
   Task<Result<Buffer>> ask(GroupId group, proto::GroupRequest request, Duration limit);
   // The limit for a call on behalf of a client. It is short for a missed group, so that the client
   // learns which group it is before it times out.
   Duration patience_with(GroupId group) const;
-  // kUnavailable, for the client: after such a call has failed, and at a locked row of `tables`.
+  // These build a client's kUnavailable error: for a failed call to a group, and for a locked row.
   Error unanswered(GroupId group, const Error& cause) const;
   Error locked_out(const metadata::Tables& tables) const;
-  // The coordinator of a lock in `tables` that is missed.
+  // Returns an unresponsive group that coordinates a transaction with locks in `tables`, if any.
   std::optional<GroupId> missed_coordinator(const metadata::Tables& tables) const;
 
   // The groups on this server, which a read reaches without a message.

@@ -16,14 +16,14 @@ struct GroupOptions {
   // The thresholds for `auto on`. A split pauses its servers for a time that grows with the rows.
   uint64_t split_rows = 1'000'000;
   uint64_t split_load = 20'000;  // requests a second
-  // With `auto on`, the groups of a server that has been silent for this long replace it.
+  // With `auto on`, a server that is unresponsive for this long is replaced in its groups.
   Duration replace_after = std::chrono::minutes(10);
   // The machines of servers whose addresses do not tell them: a simulated host runs one server.
   std::map<NodeId, std::string> machines;
   // A replica whose group has moved away hibernates (leaves memory) after its leader has been
-  // silent for this long.
+  // unresponsive for this long.
   Duration hibernate_after = std::chrono::seconds(10);
-  // With so many chunk servers, all metadata servers share the heartbeats that bring no news.
+  // From this many chunk servers on, keep-alives are spread over all metadata servers.
   uint32_t gather_pulses_from = 32;
 };
 

@@ -12,7 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Of a struct whose members are all uint64_t.
+// `Sums` must be a struct whose members are all uint64_t.
 template <class Sums>
 auto sums_as_list(const Sums& sums) {
   return std::bit_cast<std::array<uint64_t, sizeof(Sums) / sizeof(uint64_t)>>(sums);
@@ -38,7 +38,8 @@ void describe_sums(const metadata::Tables& tables, proto::GroupStatus& status) {
 }
 
 void add_sums(const proto::GroupStatus& told, metadata::ClusterStatus& status) {
-  const uint64_t sessions = status.counters.sessions;  // a client has one in each group it uses
+  // A client has a session in each group it uses.
+  const uint64_t sessions = status.counters.sessions;
   if (!told.all_counters.empty())
     add_list_to(status.counters, told.all_counters);
   else if (const auto older = metadata::unpack<metadata::Counters>(told.counters))

@@ -17,7 +17,7 @@ namespace dogfs::nodes {
 struct FrozenGroups {
   uint64_t export_id = 0;
   std::vector<GroupId> groups = {};
-  uint64_t earliest_clock = 0;  // of their trash clocks
+  uint64_t earliest_clock = 0;  // the earliest of the groups' trash clocks
 };
 
 class JointReader {
@@ -27,13 +27,14 @@ class JointReader {
   JointReader(Env& env, MetadataGroup& group, GroupDirectory& directory)
       : parts_{env, group, directory, seen_, children_} {}
 
-  // For ever. The ends of holds are sent by these children.
+  // Runs until cancelled. Tasks in `children` send the messages that release write holds.
   Task<> run(Nursery& children);
 
   // Errors of all three: kNotLeader; kUnavailable if a group does not answer, or if the rows stay
   // locked or keep changing. With `stale` any members answer, each from the state that it has.
 
-  // Sends a listing or a sum to the groups, and merges their shares. Nothing: it has no shares.
+  // Sends a listing or a sum to the groups, and merges their partial answers. Returns nothing if
+  // the query cannot be split that way.
   Task<Result<std::optional<metadata::QueryResponse>>> gather(rpc::Peer peer,
                                                               metadata::Question question,
                                                               bool stale);
@@ -49,7 +50,7 @@ class JointReader {
   metadata::TransactionId next_id() {
     return {parts_.group.id(), parts_.group.term(), next_number_++};
   }
-  // False, for each of these: the attempt has failed.
+  // Each of these returns false if the attempt failed and must be repeated.
   Task<Result<bool>> try_gather(ReadAttempts& attempts, Gathering& gathering);
   Task<Result<bool>> gather_round(ReadAttempts& attempts, Gathering& gathering,
                                   metadata::ShareMerge& merge,
@@ -58,7 +59,7 @@ class JointReader {
   Task<Result<bool>> try_freeze(ReadAttempts& attempts, FrozenGroups& frozen);
 
   std::map<GroupId, LogIndex> seen_;
-  Nursery* children_ = nullptr;  // while run() does
+  Nursery* children_ = nullptr;  // set only while run() is active
   const ReadAttempts::Parts parts_;
   uint64_t next_number_ = 0;
 };

@@ -28,14 +28,14 @@ struct GroupLayout {
     uint64_t load = 0;
     bool at_rest = false;  // it has a leader, and neither splits nor moves
 
-    // It has inherited all servers from the root group.
+    // Whether the group still has all servers, as inherited from the root group.
     bool is_wide() const { return voters.size() > kGroupVotersMax; }
   };
   std::vector<Group> groups;          // the root group first
   std::vector<raft::Member> servers;  // the root group's voters
   std::set<NodeId> silent;            // the servers that do not answer
   std::set<NodeId> keyless = {};      // servers that lack the master key, or were not asked yet
-  std::set<NodeId> dead = {};         // silent for so long that their groups replace them
+  std::set<NodeId> dead = {};         // unresponsive so long that their groups replace them
   placement::Sites sites = {};
 
   std::span<const Group> data_groups() const { return std::span(groups).subspan(1); }

@@ -25,7 +25,7 @@ class MemberPlan {
         static_cast<int64_t>((replicas + usable_.size() - 1) / std::max<size_t>(usable_.size(), 1));
   }
 
-  // Counts the move as made.
+  // Returns the group's new voters if it must move, and counts that move as made.
   std::optional<Voters> needed(const Group& group) {
     if (!group.leader) return std::nullopt;
     if (!group.is_wide()) count(group.voters, -1);
@@ -90,7 +90,7 @@ class MemberPlan {
     return exposure && exposure->avoidable;
   }
 
-  // Of the sets whose servers answer: one with room, that needs the fewest new copies.
+  // Picks a set of responsive servers that has capacity and needs the fewest new replicas.
   std::optional<Voters> nearest_set(const Group& group) {
     if (!group.is_wide()) count(group.voters, -1);
     const auto cost = [&](const Voters& set) {
@@ -197,8 +197,8 @@ class MemberPlan {
   const GroupLayout& layout_;
   const ServerSets& sets_;
   Voters usable_;
-  std::map<NodeId, int64_t> replicas_;  // of the groups that are not wide
-  int64_t share_ = 0;                   // of each server, if all held equally many; rounded up
+  std::map<NodeId, int64_t> replicas_;  // per server, without the groups that are on all servers
+  int64_t share_ = 0;                   // the replicas per server in an even spread, rounded up
 };
 
 }  // namespace

@@ -23,8 +23,8 @@ struct GroupMove {
 std::vector<GroupMove> needed_moves(const GroupLayout& layout, const ServerSets& sets);
 
 // The next move of `auto on`. First, no group has its majority in one zone or on one machine. Then
-// groups of three lie on the sets, and then the servers hold equally many groups. With the same
-// sets, the moves come to an end.
+// groups of three are on the fixed server sets, and then the servers hold equally many groups. With
+// the same sets, the moves come to an end.
 std::optional<GroupMove> improving_move(const GroupLayout& layout, const ServerSets& sets);
 
 // The layout once the root group has these voters, and the groups have followed.

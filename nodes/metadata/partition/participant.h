@@ -18,7 +18,8 @@ namespace dogfs::nodes {
 class Exports;
 class GroupDirectory;
 
-// Answered with std::optional<metadata::ReadSet>; nothing: another transaction is in the way.
+// Asks a group to lock rows. The reply is their ReadSet, or nothing if another transaction
+// conflicts.
 struct LockRequest {
   metadata::TransactionId transaction;
   std::vector<metadata::Want> wants;
@@ -29,7 +30,7 @@ struct LockRequest {
   }
 };
 
-// To the coordinator. Answered with a bool: the participant may drop its locks without an outcome.
+// A participant asks the coordinator whether it may drop its locks without an outcome (a bool).
 struct DecisionQuestion {
   metadata::TransactionId transaction;
   GroupId participant;
@@ -41,7 +42,7 @@ class Participant {
   Participant(Env& env, MetadataGroup& group, GroupDirectory& directory, Exports& exports)
       : env_(env), group_(group), directory_(directory), exports_(exports) {}
 
-  // For ever; while this server leads, asks the coordinators about old locks.
+  // While this server leads, asks the coordinators about old locks. Runs until cancelled.
   Task<> run(Nursery& children);
 
   // kPrecondition: a group without a quorum has locked the rows, so trying again is in vain.

@@ -12,7 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Below the time after which a client sends its request again.
+// How long a read is retried: less than the time after which a client resends its request.
 constexpr Duration kReadPatience = waits::kInsideRequest;
 // The first attempt often fails only because its indexes are old.
 constexpr int kFreeAttempts = 2;
@@ -38,7 +38,7 @@ Task<Result<ReadReply>> call_read_server(GroupDirectory& directory, GroupId grou
   co_return decode_read_reply(answer->text());
 }
 
-// If the call is lost, the lease ends the hold.
+// If the call is lost, the hold on writers expires by itself.
 Task<> end_hold(GroupDirectory& directory, GroupId group, metadata::TransactionId reader) {
   (void)co_await call_read_server(directory, group, {.reader = reader, .wanted = ReleaseWanted{}});
 }

@@ -1,8 +1,8 @@
 #pragma once
-// ReadAttempts: the calls of one read of several groups, attempt after attempt. The moment of an
-// attempt is its beginning. Each group gets an index that it had applied before, and answers only
-// with rows that have not changed since. After two attempts in vain the groups hold the writers of
-// those rows back. Lives in the frame of a JointReader's call.
+// ReadAttempts: the calls of one read of several groups, attempt after attempt. An attempt reads
+// the state as of its beginning. Each group gets an index that it had applied before, and answers
+// only with rows that have not changed since. After two failed attempts the groups hold the writers
+// of those rows back. Lives in the frame of a JointReader's call.
 
 #include <functional>
 #include <map>
@@ -24,9 +24,9 @@ class ReadAttempts {
     MetadataGroup& group;
     GroupDirectory& directory;
     std::map<GroupId, LogIndex>& seen;  // the latest index that each group has answered with
-    Nursery*& children;                 // sends the ends of holds; null while the server stops
+    Nursery*& children;                 // runs the calls that release holds; null during shutdown
   };
-  // `paths`: what the read is about.
+  // `paths` are the paths being read, whose writers may have to be delayed.
   ReadAttempts(const Parts& parts, metadata::TransactionId id, HeldPaths paths, bool stale);
   ~ReadAttempts();
   ReadAttempts(const ReadAttempts&) = delete;
@@ -40,14 +40,14 @@ class ReadAttempts {
     ReadRequest::Wanted wanted;
     ReadReply reply = {};
   };
-  // Makes the calls side by side. False: the attempt has failed. kUnavailable names a silent group.
+  // Makes the calls concurrently. False: the attempt failed. kUnavailable: a group is unresponsive.
   Task<Result<bool>> ask(std::vector<Call>& calls);
 
-  // For reads of this group's own rows, and for what hinders them. Always false.
+  // For reads of local rows: their read point, and the handler of a conflict, which returns false.
   metadata::Moment own_moment() const;
   Task<bool> hindered(metadata::Hindrance hindrance);
 
-  // True once: this attempt checks nothing, and should only find how far each group is read.
+  // Whether this attempt is the unchecked probe that only finds how far each group is read.
   bool surveys() const { return phase_ == Phase::kSurvey; }
   bool unchecked() const { return stale_ || surveys(); }
   void hold_up_to(GroupId group, std::string path) { ends_[group] = std::move(path); }
@@ -70,10 +70,10 @@ class ReadAttempts {
   Instant phase_begun_;
   std::map<GroupId, std::string> ends_;
   std::set<GroupId> holding_;
-  // Of the present attempt.
+  // These members describe the current attempt.
   std::map<GroupId, LogIndex> since_;
   std::map<GroupId, LogIndex> confirmed_;
-  std::optional<Error> obstacle_;  // it met a lock
+  std::optional<Error> obstacle_;  // set if the attempt met a lock
 };
 
 }  // namespace dogfs::nodes

@@ -16,17 +16,17 @@
 
 namespace dogfs::nodes {
 
-// Who has asked the query. Each group authorises its own share.
+// The identity of a query's caller. Each group authorises its own part of the answer.
 struct ShareCaller {
   uint16_t role = 0;
-  std::string key;  // empty: none was shown
+  std::string key;  // the caller's public key; empty if it presented none
   NodeId node;
   std::string name;
   bool pinned = false;
   std::string host;
 
   static ShareCaller of(const rpc::Peer& peer);
-  // kInvalid if the role or the key cannot be.
+  // Returns kInvalid if the role or the key is malformed.
   Result<rpc::Peer> peer() const;
   auto fields(this auto& self) {
     return std::tie(self.role, self.key, self.node, self.name, self.pinned, self.host);
@@ -39,24 +39,24 @@ struct RowsWanted {
   auto fields(this auto& self) { return std::tie(self.wants, self.reach); }
 };
 struct ShareWanted {
-  std::string question;  // encoded
+  std::string question;  // an encoded metadata::Question
   ShareCaller caller;
   metadata::Portion portion;
   auto fields(this auto& self) { return std::tie(self.question, self.caller, self.portion); }
 };
-// The group keeps its whole state for this export.
+// Asks a group to freeze its whole state for this export.
 struct FreezeWanted {
   uint64_t export_id = 0;
-  uint64_t replaces = 0;  // the id of the attempt before
+  uint64_t replaces = 0;  // the export id of the previous attempt
   auto fields(this auto& self) { return std::tie(self.export_id, self.replaces); }
 };
-// The reader's hold ends.
+// Asks a group to stop delaying writers for this reader.
 struct ReleaseWanted {
   static auto fields() { return std::tie(); }
 };
 
-// The reader's own server is a member of the group, and followed the leader of this term after the
-// read's moment. That is what a read barrier would ask it.
+// Says that the reader's server, a member of the group, still followed this term's leader after the
+// read began. It counts as that member's acknowledgement of a read barrier.
 struct Witness {
   NodeId node;
   StoreId store;
@@ -71,7 +71,7 @@ struct ReadRequest {
   Wanted wanted;
   bool stale = false;       // any member answers, and nothing is checked
   LogIndex since = {};      // as Moment::since
-  LogIndex confirmed = {};  // not 0: a read barrier after that moment has reached this index
+  LogIndex confirmed = {};  // if not 0, the index of a read barrier made after the read began
   std::optional<HeldPaths> hold = {};
   std::optional<Witness> witness = {};
   auto fields(this auto& self) {
@@ -80,7 +80,7 @@ struct ReadRequest {
   }
 };
 
-// Whether the rows are as they were at the read's moment. A later value outweighs an earlier.
+// Whether the rows are unchanged since the read began. When merging, the higher value wins.
 enum class ReadState : uint8_t { kSteady, kChanged, kLocked };
 constexpr std::pair<ReadState, ReadState> choices(ReadState) {
   return {ReadState::kSteady, ReadState::kLocked};
@@ -90,14 +90,14 @@ struct ReadReply {
   ReadState state = ReadState::kSteady;
   metadata::SlotRange slots = {};
   LogIndex applied = {};
-  uint64_t clock = 0;                  // of the trash
-  std::optional<Error> obstacle = {};  // of kLocked
+  uint64_t clock = 0;                  // the group's trash clock
+  std::optional<Error> obstacle = {};  // the error for the client, if `state` is kLocked
   std::optional<metadata::ReadSet> rows = {};
   std::optional<metadata::Share> share = {};
 };
 
 std::string encode_read_reply(const ReadReply& reply);
-// kCorrupt, kUnsupported.
+// Returns kCorrupt for malformed bytes, and kUnsupported for an unknown format.
 Result<ReadReply> decode_read_reply(std::string_view bytes);
 
 }  // namespace dogfs::nodes

@@ -1,7 +1,7 @@
 #pragma once
 // ReadServer: a group's part in the reads of several groups (joint_reader.h). It answers from the
-// group's own rows, and says whether they have changed since the read's moment. It writes no log
-// entry, and keeps nothing but holds. Owned by the GroupReplica; one thread.
+// group's own rows, and says whether they have changed since the read began. It writes no log
+// entry, and keeps nothing but write holds. Owned by the GroupReplica; one thread.
 
 #include <functional>
 #include <optional>
@@ -16,7 +16,7 @@ class GroupDirectory;
 
 class ReadServer {
  public:
-  // Authorises the question, and gives the share. It runs within metadata::read_own().
+  // Authorises the query and returns this group's partial answer. Runs in metadata::read_own().
   using Answerer =
       std::function<metadata::Share(rpc::Peer, metadata::Question, const metadata::Portion&)>;
 
@@ -29,7 +29,7 @@ class ReadServer {
   MetadataGroup& group() { return group_; }
   // Whether this server can answer: as the leader, or for a stale read as a member.
   bool serves(bool stale);
-  // Nothing: this server follows no leader of the group.
+  // Returns nothing unless this server follows a leader of the group.
   std::optional<Witness> witness();
   // Errors: kNotLeader, kUnavailable, and those of a request that cannot be decoded.
   Task<Result<ReadReply>> serve(ReadRequest request);

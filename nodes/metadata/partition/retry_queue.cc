@@ -8,7 +8,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// An estimate: participants read ahead, and end a scan early.
+// Only an estimate of the locks, because participants read ahead, and may end a scan early.
 metadata::Claim claim_of_wants(const std::vector<metadata::Want>& wants) {
   using Kind = metadata::Want::Kind;
   metadata::Claim unsorted;
@@ -50,8 +50,8 @@ Task<bool> RetryQueue::Place::wait_for_turn(Instant end) {
   co_return true;
 }
 
-// The nearest rival, so that a command that leaves wakes few others. Nobody waits while a group is
-// missed: the commands that need that group would hold up those that do not.
+// The nearest conflicting command, so that a command that leaves wakes few others. Nobody waits
+// while a group is unresponsive: the commands that need that group would hold up those that do not.
 const RetryQueue::Entry* RetryQueue::Place::rival_ahead(const metadata::Claim& claim) const {
   const auto is_missed = [this](GroupId group) { return queue_.directory_.is_missed(group); };
   for (auto at = entry_; at != queue_.entries_.begin();)

@@ -22,7 +22,7 @@ class RetryQueue {
   };
 
  public:
-  // Of one command. Until it joins, it is behind all others.
+  // One command's place in the queue. Before join(), it counts as behind all others.
   class Place {
    public:
     explicit Place(RetryQueue& queue) : queue_(queue), entry_(queue.entries_.end()) {}
@@ -35,7 +35,7 @@ class RetryQueue {
     void leave();
     bool has_joined() const { return entry_ != queue_.entries_.end(); }
     bool must_wait(const std::vector<metadata::Want>& wants) const;
-    // After join(). False if `end` came first.
+    // Waits for conflicting commands ahead. Call after join(). Returns false if `end` comes first.
     Task<bool> wait_for_turn(Instant end);
 
    private:

@@ -14,14 +14,14 @@ namespace dogfs::nodes {
 inline constexpr int kRoundsMax = 4096;
 inline constexpr uint32_t kScanRowsMax = 1024;
 
-// For a read of about so many rows.
+// The initial prefetch limit per group, for a read of about `rows` rows.
 inline metadata::Reach first_reach(size_t rows, size_t groups) {
   constexpr size_t kScanRowsMin = 16;
   const size_t share = 3 * rows / (2 * groups) + kScanRowsMin;
   return {.rows = static_cast<uint32_t>(std::min<size_t>(share, kScanRowsMax))};
 }
 
-// After a round that was not the last.
+// Raises the prefetch limits after a round that did not fetch enough.
 inline void widen(metadata::Reach& reach, int round) {
   constexpr int kRoundsOfUsualPaths = 6;
   if (round % 4 == 3) reach.rows = std::min(2 * reach.rows, kScanRowsMax);

@@ -134,7 +134,7 @@ class CellPlan {
   size_t zone_max_ = 0;  // members of a well spread triple in one zone
   size_t machine_max_ = 0;
   std::map<std::pair<size_t, size_t>, size_t> shared_;  // groups that two servers have in common
-  std::map<Triple, size_t> held_;                       // groups that lie on a triple
+  std::map<Triple, size_t> held_;  // the number of groups on each triple of servers
 };
 
 }  // namespace

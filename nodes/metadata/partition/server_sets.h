@@ -1,5 +1,5 @@
 #pragma once
-// The few fixed sets of three servers on which groups lie. Pure.
+// The few fixed sets of three servers on which groups are placed. Pure.
 //
 // The usable servers form as many disjoint *cells* as the zones and machines allow. A cell has
 // three servers, and takes in those that are left over. The sets are the triples within a cell that

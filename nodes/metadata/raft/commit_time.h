@@ -20,8 +20,8 @@ inline constexpr Duration kSlowLeaderMargin = 25ms;
 // A probe waits so long. It is also the commit time of a leader that reaches no majority.
 inline constexpr Duration kRaftProbeLimit = waits::kAnswer;
 
-// Until a majority of `voters` has an entry of `leader` on disk and has said so. The leader's own
-// disk counts like any other, as in core/raft.
+// The time until a majority of `voters` has an entry of `leader` on disk and has said so. The
+// leader's own disk counts like any other, as in core/raft.
 Duration commit_time(NodeId leader, std::span<const NodeId> voters, const ServerTimes& round_trips,
                      const ServerTimes& syncs);
 

@@ -19,7 +19,7 @@ using MakeState = std::function<std::unique_ptr<ReplicatedState>()>;
 
 class HostedGroups {
  public:
-  static constexpr size_t kGroupsMax = 1024;  // of one server
+  static constexpr size_t kGroupsMax = 1024;  // the limit per server
 
   struct Options {
     RaftHostOptions root;  // the other groups differ only in their ids
@@ -42,7 +42,7 @@ class HostedGroups {
   RaftHost& root() { return *root_; }
   // Null for a group that this server does not host.
   RaftHost* find(GroupId group) const;
-  // By group id. A host lives as long as this object.
+  // All hosted groups, ordered by id. A host lives as long as this object.
   std::vector<RaftHost*> hosts() const;
   // Calls `added` for each group but the root group: now for present groups, later for new ones.
   using Added = std::function<void(RaftHost&, ReplicatedState&)>;
@@ -75,10 +75,10 @@ class HostedGroups {
   const Options options_;
   const RaftHostParts parts_;
   std::map<GroupId, Hosted> groups_;
-  std::map<GroupId, Birth> births_;  // by the parent group
+  std::map<GroupId, Birth> births_;  // keyed by the parent group
   Added added_;
   RaftHost* root_ = nullptr;
-  Nursery* children_ = nullptr;  // while the groups are driven
+  Nursery* children_ = nullptr;  // set only while the groups are running
   std::optional<Error> failure_;
   Event failed_;
 };

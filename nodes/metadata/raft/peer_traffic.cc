@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Bytes a second: before the first measurement, and of a link that has just become very narrow.
+// Assumed rates in bytes a second: before any measurement, and for a link that has just slowed.
 constexpr uint64_t kUnmeasuredPeerRate = 4 * limits::kMiB;
 constexpr uint64_t kNarrowPeerRate = 64 * limits::kKiB;
 constexpr uint64_t kPeerRateMax = uint64_t{1} << 36;
@@ -41,7 +41,7 @@ void PeerTraffic::sent(GroupId group, size_t bytes, Instant now) {
   if (bytes >= kBusyGroupBytes) busy_groups_[group] = now;
 }
 
-// A power of two, so that the cores are seldom told of a change.
+// Rounded to a power of two, so that the Raft cores are seldom told of a change.
 size_t PeerTraffic::share_of(Duration time) const {
   const uint64_t rate =
       estimate_.send_rate == 0 ? kUnmeasuredPeerRate : std::min(estimate_.send_rate, kPeerRateMax);

@@ -20,12 +20,12 @@ class PeerTraffic {
 
   const rpc::LinkEstimate& estimate() const { return estimate_; }
   bool has_carried_bulk() const { return drained_at_ != Instant::min(); }
-  // For one group.
+  // One group's share of the link.
   raft::Link link(Duration tick) const;
   size_t piece_bytes() const;
 
   bool may_delay_heartbeats(Instant now) const;
-  // Whether the group's next heartbeat or reply is copied. If so, the following ones are not.
+  // Whether to copy this heartbeat or reply to the second connection. Rate-limited per group.
   bool take_turn_to_overtake(GroupId group, Instant now);
 
  private:
@@ -33,7 +33,7 @@ class PeerTraffic {
   size_t share_of(Duration time) const;
 
   rpc::LinkEstimate estimate_;
-  Instant drained_at_ = Instant::min();     // if the link is very narrow
+  Instant drained_at_ = Instant::min();     // when a very narrow link would have sent all
   std::map<GroupId, Instant> busy_groups_;  // with the time of their last large message
   std::map<GroupId, Instant> overtook_at_;
 };

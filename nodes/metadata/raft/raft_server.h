@@ -4,10 +4,10 @@
 // ReplicatedState it is given. Owned by the node; the state outlives it.
 //
 // A blank data directory is given a new store id, and a member is known by node and store id: a
-// server that lost its directory never votes with what it forgot. Only a bootstrap, once and
-// explicitly, makes a blank directory a voter. A damaged directory is as good as lost: where there
-// are other members to heal from, it is set aside for a person and is blank from then on. One that
-// lost a part, its identity or its whole log, is refused and stays as it is.
+// server that lost its directory never votes again under its old identity. Only a bootstrap, once
+// and explicitly, makes a blank directory a voter. A damaged directory is as good as lost: where
+// there are other members to heal from, it is set aside for a person and is blank from then on. A
+// directory that lost a part, its identity or its whole log, is refused and stays as it is.
 
 #include <functional>
 #include <map>
@@ -32,22 +32,22 @@ namespace dogfs::nodes {
 struct MetadataPeer {
   NodeId node;
   std::string name;  // "meta-2"
-  Address address;   // as others reach it
+  Address address;   // the address at which other servers reach it
 };
 
 // Given to the first members of a new cluster at their first start, and never again, or a server
-// that lost its directory would vote with what it forgot.
+// that lost its directory would vote again although it has forgotten its log.
 struct Bootstrap {
-  StoreId store;                     // of this server
+  StoreId store;                     // this server's store id
   std::vector<raft::Member> voters;  // all first members, this one included
 };
 
 struct RaftServerOptions {
   NodeId node;
   ClusterId cluster;
-  std::string directory = "the data directory";  // what errors call it
+  std::string directory = "the data directory";  // the directory's name in error messages
   std::vector<MetadataPeer> peers;  // metadata servers that are known beforehand, this one, too
-  std::vector<Address> seeds;       // further ones, to ask for the group
+  std::vector<Address> seeds;       // further servers that may know the group
   std::optional<Bootstrap> bootstrap;
   // Called, if set, when the directory belongs to this server durably, before it takes part in the
   // group: from then on a bootstrap must not be given again. An error ends the server.
@@ -55,9 +55,9 @@ struct RaftServerOptions {
   Duration tick = RaftHostOptions().tick;
   uint64_t snapshot_after_bytes = 16 * limits::kMiB;
   uint64_t tail_entries = 1024;                       // kept behind a snapshot for slow followers
-  uint64_t segment_bytes = limits::kWalSegmentBytes;  // of the log
+  uint64_t segment_bytes = limits::kWalSegmentBytes;  // the size of a write-ahead log segment
   uint64_t zeros_ahead_bytes = wal::kZerosAheadBytes;
-  uint64_t reserve_bytes = 0;                   // of disk, for votes and removals when it is full
+  uint64_t reserve_bytes = 0;  // disk space kept for votes and removals when the disk is full
   std::optional<uint64_t> lease_drift_percent;  // as raft::Options; absent: no leader lease
   metadata::RaftObserver* observer = nullptr;
   MakeState make_state;  // for groups that split off; empty: there is only the root group
@@ -72,28 +72,28 @@ class RaftServer {
   RaftServer(const RaftServer&) = delete;
   RaftServer& operator=(const RaftServer&) = delete;
 
-  // The calls of other members.
+  // Registers the handlers for calls from other Raft members.
   void register_with(rpc::Server& server);
   // Awaited, if set, before this server takes part in the group; called when its connections work.
   void set_gate(std::function<Task<>()> gate) { gate_ = std::move(gate); }
   // Takes part in the group until that fails or is cancelled, or leave() was called.
   Task<Result<void>> run();
 
-  // Ends run(); then this is to be opened anew. What the directory holds is set aside if it counts
-  // no more: the server comes back blank.
+  // Ends run(); the server must then be opened again. With kCountsNoMore, the directory's content
+  // is set aside, and the server comes back blank.
   enum class Directory { kCounts, kCountsNoMore };
   void leave(Directory directory);
   bool begins_anew() const { return begins_anew_; }
 
   const rpc::Identity& identity() const { return identity_; }
-  // This is the first start of its directory.
+  // Whether this is the first start with this data directory.
   bool is_new() const { return found_.blank; }
   StartBook& starts() { return *found_.starts; }
-  // Of the root group.
+  // The host of the root group.
   RaftHost& host() { return groups_.root(); }
   HostedGroups& groups() { return groups_; }
   RaftPeers& peers() { return peers_; }
-  // Its connections; run() keeps them.
+  // The connections to the other members, which run() drives.
   rpc::Client& client() { return client_; }
 
  private:
@@ -101,7 +101,7 @@ class RaftServer {
   struct Found {
     StoreId store;
     bool blank = false;                       // no identity yet
-    std::optional<raft::SnapshotMeta> birth;  // to be written before anything else
+    std::optional<raft::SnapshotMeta> birth;  // the first snapshot, written before all else
     std::unique_ptr<wal::Wal> wal;
     std::map<GroupId, raft::Recovered> recovered;
     std::unique_ptr<StartBook> starts;
@@ -131,7 +131,7 @@ class RaftServer {
   std::function<Task<>()> gate_;
   std::optional<Error> ended_;
   Event over_;                       // ended_ is set
-  std::vector<raft::Message> late_;  // that come a second time; only in the simulator
+  std::vector<raft::Message> late_;  // messages to deliver a second time; simulator only
   bool sets_aside_ = false;
   bool begins_anew_ = false;
 };

@@ -25,8 +25,8 @@ class ReplicatedState {
   // Equal on members that applied the same entries.
   virtual uint64_t digest() const = 0;
 
-  // The state as it is now, unmoved by what is applied later. Used by one thread at a time, not
-  // always the same, also beside the state's own thread; and it may outlive the state.
+  // An immutable snapshot of the state. Used by one thread at a time, not always the same, also
+  // beside the state's own thread; and it may outlive the state.
   class Frozen {
    public:
     virtual ~Frozen() = default;
@@ -35,9 +35,9 @@ class ReplicatedState {
   };
   virtual std::unique_ptr<Frozen> freeze() = 0;
 
-  // Takes the pieces in order, then is completed and finished. The state changes only in finish(),
-  // which is short; complete() may run beside the thread of the state, and outlive it. What
-  // finish() replaces is destroyed with this.
+  // Restores a snapshot: add() each piece in order, then complete() and finish(). The state changes
+  // only in finish(), which is short; complete() may run beside the thread of the state, and
+  // outlive it. The replaced state is destroyed with this object.
   class Restoring {
    public:
     virtual ~Restoring() = default;
@@ -60,7 +60,7 @@ class ReplicatedState {
   virtual std::optional<GroupId> unconfirmed_split() const { return std::nullopt; }
   // The command that confirms this split and no other. Applying it twice does no harm.
   virtual Buffer confirmation() const { return {}; }
-  // Makes the state empty until it is restored. What it held goes with the result, on any thread.
+  // Empties the state until it is restored. The result owns the old data; drop it on any thread.
   virtual std::shared_ptr<void> vacate() { return nullptr; }
 };
 

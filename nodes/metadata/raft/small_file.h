@@ -9,7 +9,7 @@
 
 namespace dogfs::nodes {
 
-// At most 64 KiB. kNotFound, kIo.
+// Reads a file of at most 64 KiB. Errors: kNotFound, kIo.
 Task<Result<std::string>> read_small_file(Env& env, std::string path);
 // Atomic, and durable when it returns. Only one call at a time.
 Task<Result<void>> replace_small_file(Env& env, std::string path, std::string text);

@@ -34,7 +34,7 @@ T take_number(std::string_view& line, int base) {
 
 Task<Result<void>> StartBook::read() {
   auto read = co_await read_small_file(env_, kStartsFile);
-  // Without the book the others take this directory for a copy: one failed read must not do that.
+  // Retry failed reads: without this file the other members take the directory for a restored copy.
   for (int i = 1; i < kBookReadsMax && !read && read.error().is(Code::kIo); ++i) {
     co_await env_.sleep(kReadBookAgain);
     read = co_await read_small_file(env_, kStartsFile);
@@ -126,7 +126,7 @@ Task<Result<void>> StartBook::begin(StoreId store) {
 
 Task<Result<bool>> StartBook::hear(raft::Member member, Start start,
                                    std::vector<uint64_t> earlier_lives) {
-  if (start.number == 0) co_return true;  // its disk was full before it was ever counted
+  if (start.number == 0) co_return true;  // the member's disk was too full to count a start
   const auto found = others_.find(member);
   if (found != others_.end()) {
     const Start known = found->second;

@@ -35,7 +35,7 @@ class StartBook {
  public:
   // What is known of this server's own directory.
   enum class Own {
-    kUnknown,  // nothing
+    kUnknown,  // the file is missing or says nothing about this directory
     kBlank,    // being created or set aside: its files count only beside an identity
     kBegun,    // it was started, and nobody else may have heard of it
     kTold,     // another member has heard of this start
@@ -48,7 +48,7 @@ class StartBook {
   Task<Result<void>> read();
   Own own() const { return own_; }
   const Start& start() const { return start_; }
-  // The earlier lives that had the number of this start.
+  // The random ids of earlier starts that had the same number as this start.
   const std::vector<uint64_t>& earlier_lives() const { return earlier_; }
 
   // These are durable when they return. kNoSpace: nothing has changed. kIo.

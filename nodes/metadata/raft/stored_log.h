@@ -19,7 +19,7 @@ wal::Options stored_log(const chunk::StoreIdentity& identity);
 // The logs from which a server would start. They may end with uncommitted entries. kCorrupt.
 using StoredLogs = std::map<GroupId, raft::Recovered>;
 Task<Result<StoredLogs>> read_stored_logs(Env& env, chunk::StoreIdentity identity);
-// The same for the root group alone.
+// Like read_stored_logs(), for the root group alone.
 Task<Result<raft::Recovered>> read_stored_log(Env& env, chunk::StoreIdentity identity);
 
 }  // namespace dogfs::nodes

@@ -1,7 +1,7 @@
 #pragma once
 // HeartbeatOrder: refuses a heartbeat that a later one has overtaken. A heartbeat that was stuck in
-// a cut link arrives when the link heals, after newer ones came through a relay; its verdicts and
-// confirmations would undo theirs. Owned by the service that takes the heartbeats; one thread.
+// a cut link arrives when the link heals, after newer ones came through a relay; its shard checks
+// and confirmations would undo theirs. Owned by the service that takes the heartbeats; one thread.
 
 #include <cstdint>
 #include <map>
@@ -14,7 +14,7 @@ namespace dogfs::nodes {
 
 class HeartbeatOrder {
  public:
-  // Of a registered chunk server. kUnavailable if the heartbeat is outdated. A repetition passes,
+  // The sender must be registered. kUnavailable if the heartbeat is outdated. A repetition passes,
   // and so does the unnumbered heartbeat of an older server.
   Result<void> admit(const proto::HeartbeatRequest& request);
 

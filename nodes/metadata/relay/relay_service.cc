@@ -26,7 +26,7 @@ void RelayService::register_with(rpc::Server& server) {
   server.wait_for_transfers(rpc::Method::kRelay, client_.own_link());
   server.handle(rpc::Method::kFindLeader,
                 [this](rpc::Call call) { return find_leader(std::move(call)); });
-  // A command may exit after its first answer, so the members must not come behind that answer.
+  // Answer at once: a command-line client may exit after its first reply, and miss the member list.
   server.add_shortcut(rpc::Method::kFindLeader,
                       [this](const rpc::Call& call) -> std::optional<rpc::Reply> {
                         proto::FindLeaderRequest request;

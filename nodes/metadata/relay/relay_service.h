@@ -1,6 +1,6 @@
 #pragma once
-// RelayService: helps callers to whom another metadata server is silent. It tells them who leads
-// now, or that it reaches that server, and then passes their requests on
+// RelayService: helps callers that get no answer from another metadata server. It tells them who
+// leads now, or that it reaches that server, and then passes their requests on
 // (nodes/transport/relay/README.md). Owned by the metadata node, which runs run(); one thread.
 //
 // It also tells callers who the members are (nodes/transport/members/README.md).
@@ -34,7 +34,7 @@ class RelayService {
                std::function<void()> relayed);
 
   void register_with(rpc::Server& server);
-  // For ever.
+  // Drives the relay's connections until cancelled.
   Task<> run() { return client_.run(); }
   void describe(Metrics& metrics) const;
 

@@ -16,7 +16,7 @@ bool is_operation_among(const metadata::Operation& operation) {
   return (std::holds_alternative<Kinds>(operation) || ...);
 }
 
-// Users must still be disabled, and gateways take their turns at lifecycles there.
+// /.users stays writable: users must still be disabled, and gateways schedule lifecycles there.
 template <class Kind>
 bool changes_users_records(const metadata::Operation& operation) {
   const Kind* change = std::get_if<Kind>(&operation);

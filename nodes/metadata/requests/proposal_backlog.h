@@ -30,8 +30,8 @@ class ProposalBacklog {
     const std::shared_ptr<Times> times_;
   };
 
-  // Many commands wait, and for long. A few that wait for a slow disk or link are no overload.
-  // `commit_time`: what the network adds to each of them.
+  // Whether many commands have been waiting for long. A few that wait for a slow disk or link are
+  // no overload. `commit_time`: what the network adds to each of them.
   bool is_full(Instant now, Duration commit_time) const {
     return times_->size() >= kManyCommands && now - times_->front() > kLongWait + commit_time;
   }

@@ -44,7 +44,7 @@ class Audit {
   std::unique_ptr<Note> note_;
 };
 
-// Wraps the handler of such calls, and writes a record for each call that is not redirected.
+// Wraps the handler of an admin call, and audits each call that is not redirected.
 rpc::Handler audited(Env& env, rpc::Handler handler);
 
 }  // namespace dogfs::nodes

@@ -19,7 +19,7 @@ namespace dogfs::nodes {
 struct HeldBlocksState {
   std::set<BlockId> candidates_;
   bool needs_pass_ = true;
-  std::optional<BlockId> pass_;                 // over all held blocks; it goes on here
+  std::optional<BlockId> pass_;                 // cursor of the running scan of all held blocks
   std::map<GroupId, ReleasePosition> watched_;  // the groups that name some held block
   bool had_snapshots_ = false;
 };
@@ -41,13 +41,13 @@ class HeldBlocks final : public LeaderLoopWith<HeldBlocksState>, private RowFoll
   void rows_replaced() override;
 
   Task<> hear_of_releases();
-  // Takes those of the next candidates that this group does not name itself.
+  // Fills `batch` with the next candidate blocks that this group does not reference itself.
   void take_candidates(std::vector<metadata::HeldBlock>& batch);
   Task<Result<void>> free_unnamed(std::vector<metadata::HeldBlock> batch);
 
   SnapshotCalls& calls_;
   std::deque<BlockId> released_;
-  uint64_t forgotten_ = 0;  // so many came before
+  uint64_t forgotten_ = 0;  // the number of entries dropped from the front of released_
 };
 
 }  // namespace dogfs::nodes

@@ -1,6 +1,6 @@
 #pragma once
 // OldRowPruner: the leader's loop that forgets the tree snapshots that are over, and drops the old
-// rows that no snapshot needs. It judges each new old row once. It passes over all old rows only
+// rows that no snapshot needs. It checks each new old row once. It passes over all old rows only
 // after a snapshot has gone, an election or a split. Owned by the GroupReplica; one thread.
 
 #include <deque>
@@ -21,9 +21,9 @@ class SnapshotTaker;
 struct OldRowPrunerState {
   std::deque<metadata::OldKey> fresh_;
   bool needs_pass_ = true;
-  std::optional<std::string> pass_;  // the key at which a pass goes on
+  std::optional<std::string> pass_;  // the key at which the scan of all old rows resumes
   std::set<std::string> unneeded_;
-  std::set<metadata::SnapshotNumber> snapshots_;  // that existed since the last turn
+  std::set<metadata::SnapshotNumber> snapshots_;  // the snapshots seen since the last round
 };
 
 class OldRowPruner final : public LeaderLoopWith<OldRowPrunerState>, private RowFollower {

@@ -24,7 +24,7 @@ struct OpenAppendBlock {
   auto fields(this auto& self) { return std::tie(self.file, self.block); }
 };
 
-// How far a leader's list of the blocks that pruning has let go of was read.
+// A read position in a leader's list of the blocks that pruning has released.
 struct ReleasePosition {
   Term term;
   uint64_t count = 0;
@@ -37,7 +37,7 @@ struct Rows {
   std::vector<metadata::SnapshotWant> wants;
   auto fields(this auto& self) { return std::tie(self.wants); }
 };
-// The open append blocks of the files below a path.
+// Asks for the open append blocks of the files below a path.
 struct FindAppends {
   std::string path;
   auto fields(this auto& self) { return std::tie(self.path); }
@@ -53,10 +53,10 @@ struct Hold {
   auto fields(this auto& self) { return std::tie(self.hold); }
 };
 struct Begin {
-  std::string record;  // encoded
+  std::string record;  // an encoded metadata::TreeSnapshot
   auto fields(this auto& self) { return std::tie(self.record); }
 };
-// Whether the group's tree is as it was when the snapshot began, and no outcome is on its way.
+// Asks whether the group's tree is unchanged since the snapshot began, with no commit in flight.
 struct Confirm {
   metadata::SnapshotNumber number = 0;
   std::optional<FreezeWanted> freeze = {};
@@ -66,12 +66,12 @@ struct Release {
   metadata::TransactionId hold;
   auto fields(this auto& self) { return std::tie(self.hold); }
 };
-// Which of these blocks an old row names.
+// Asks which of these blocks a row kept for snapshots still references.
 struct NamedBlocks {
   std::vector<BlockId> blocks;
   auto fields(this auto& self) { return std::tie(self.blocks); }
 };
-// The blocks of these slots that have lost an old row since.
+// Asks for the blocks of these slots that have lost a snapshot's reference after `since`.
 struct ReleasedBlocks {
   metadata::SlotRange slots;
   ReleasePosition since;
@@ -82,15 +82,15 @@ struct ReleasedBlocks {
 using Request = std::variant<Rows, ShareWanted, FindAppends, SealAppends, Hold, Begin, Confirm,
                              Release, NamedBlocks, ReleasedBlocks>;
 
-// Each request has its own members.
+// The reply to any of these requests. Each kind of request fills in only its own members.
 struct Reply {
   metadata::SlotRange slots = {};
   std::optional<metadata::SnapshotRows> rows = {};
-  std::string answer = {};  // of a share, encoded
+  std::string answer = {};  // an encoded partial answer
   metadata::ShareNotes notes = {};
   std::vector<OpenAppendBlock> open = {};
   bool confirmed = false;
-  uint64_t clock = 0;  // of the trash
+  uint64_t clock = 0;  // the group's trash clock
   std::vector<BlockId> blocks = {};
   std::optional<ReleasePosition> position = {};  // absent: the list does not reach back so far
   auto fields(this auto& self) {
@@ -119,9 +119,9 @@ class SnapshotCalls {
     GroupId group;
     Request request;
   };
-  // Side by side. The replies are in the order of the calls.
+  // Makes the calls concurrently. The replies are in the order of the calls.
   Task<Result<std::vector<Reply>>> ask_each(std::vector<Call> calls);
-  // The replies cover each slot once, whatever splits meanwhile.
+  // Asks every group. The replies cover each slot once, even if groups split meanwhile.
   Task<Result<std::vector<Reply>>> ask_all(Request request);
 
  private:

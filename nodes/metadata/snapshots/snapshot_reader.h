@@ -1,6 +1,6 @@
 #pragma once
 // SnapshotReader: the reads of tree snapshots that begin in this group. It fetches the rows that a
-// read misses, and merges the groups' shares of a listing. It takes no lock and holds no writer.
+// read misses, and merges the groups' parts of a listing. It takes no lock and holds no writer.
 // Owned by the GroupReplica; one thread.
 
 #include <functional>
@@ -15,7 +15,7 @@ namespace dogfs::nodes {
 
 class SnapshotReader {
  public:
-  // Authorises the question on the view, and answers it; by `instead`, unless that is empty.
+  // An Answerer authorises the query on the view and answers it, through `instead` if that is set.
   using Instead = std::function<metadata::QueryResponse()>;
   using Answerer = std::function<metadata::QueryResponse(
       const metadata::StateMachine& view, rpc::Peer, metadata::Question, const Instead& instead)>;
@@ -25,11 +25,11 @@ class SnapshotReader {
       : env_(env), group_(group), root_(root), calls_(calls) {}
   void set_answerer(Answerer answerer) { answerer_ = std::move(answerer); }
 
-  // Errors of all calls: kNotFound for a deleted snapshot; kNotLeader; kUnavailable.
-  // Calls `read` until it leaves no wants in its source.
+  // Errors of all calls: kNotFound for a deleted snapshot; kNotLeader; kUnavailable. Calls `read`
+  // until it misses no more rows.
   using Read = std::function<Result<void>(metadata::SnapshotSource&)>;
   Task<Result<void>> read(Read read);
-  // The answer may be a referral.
+  // Answers a query at a snapshot. The answer may refer the client to another group.
   Task<metadata::QueryResponse> answer(rpc::Peer peer, metadata::Question question);
   Task<Result<snapshot_call::Reply>> share(ShareWanted wanted);
 

@@ -27,8 +27,9 @@ class SnapshotTaker {
                                                      FrozenGroups* frozen = nullptr);
   Task<Result<void>> remove(metadata::SnapshotNumber number);
 
-  // Makes the cut, and lets `propose` write the entry that creates the snapshot. If that entry is
-  // going to refuse, it gets an empty cut. After an error `propose` was not called.
+  // Makes a consistent cut across all groups, and lets `propose` write the entry that creates the
+  // snapshot. If that entry is going to refuse, it gets an empty cut. After an error `propose` was
+  // not called.
   using Proposer = std::function<Task<>(metadata::SnapshotCut)>;
   Task<Result<void>> cut(metadata::CreateTreeSnapshot wanted, Proposer propose,
                          FrozenGroups* frozen = nullptr);
@@ -39,7 +40,7 @@ class SnapshotTaker {
                                                FrozenGroups* frozen);
   // Returns how many files stay unsealed.
   Task<Result<uint32_t>> seal_appends(std::string path, Duration patience);
-  // 0: a group was changed meanwhile.
+  // Returns 0 if a group changed during the attempt.
   Task<Result<metadata::SnapshotNumber>> try_cut(metadata::TreeSnapshot record,
                                                  metadata::TransactionId hold,
                                                  FrozenGroups* frozen);

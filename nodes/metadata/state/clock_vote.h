@@ -1,6 +1,6 @@
 #pragma once
-// ClockVote: makes the cluster's time of the wall clocks that a server has heard (README.md). It
-// also counts the time since clocks last agreed, as the second opinion beside a single machine.
+// ClockVote: derives the cluster's time from the wall clocks that a server has heard (README.md).
+// It also counts the time since clocks last agreed, as the second opinion beside a single machine.
 // Owned by the ClusterClock. Pure.
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace dogfs::nodes {
 
-// Clocks that are no further apart agree.
+// Two clocks count as agreeing if they differ by no more than this.
 inline constexpr Duration kClockTolerance = 2s;
 // On a single machine a step up to this size is believed at once: a reboot, or a correction.
 inline constexpr Duration kClockStepBelieved = 15min;
@@ -19,8 +19,8 @@ inline constexpr Duration kClockStepBelieved = 15min;
 class ClockVote {
  public:
   enum class Voters : uint8_t {
-    kMachines,   // the cluster has several, and each gave at most one reading
-    kProcesses,  // of the cluster's only machine
+    kMachines,   // the cluster has several machines, and each gave at most one reading
+    kProcesses,  // the voters are processes on the cluster's only machine
   };
   // Wall time minus this server's monotonic time, so that an offset stays true as time passes.
   struct Offsets {
@@ -28,7 +28,7 @@ class ClockVote {
     std::optional<Duration> trusted = {};  // absent: there is no second opinion
   };
 
-  // `readings` are such offsets, the server's own included.
+  // `readings` are wall clocks as offsets from the monotonic clock, the server's own included.
   Offsets decide(std::vector<Duration> readings, Voters voters, Instant now);
   // Whether at least two readings are there, and the middle readings agree.
   static bool is_clear(std::vector<Duration> readings);
@@ -38,7 +38,7 @@ class ClockVote {
 
  private:
   std::optional<Duration> counted_;
-  std::optional<Instant> apart_at_;  // of the last vote, if the count then differed
+  std::optional<Instant> apart_at_;  // the last vote's time, if counted_ disagreed with it
 };
 
 }  // namespace dogfs::nodes

@@ -163,7 +163,7 @@ Task<> ClusterClock::vote() {
                        : "differs from the others, and is not used");
 }
 
-// One witness is enough if it confirms both this machine's clock and the count.
+// One other server is enough if it confirms both this machine's clock and the counted time.
 Task<> ClusterClock::ask_enough(Nursery& calls, Poll& poll) {
   poll.open = poll.witnesses.size();
   calls.spawn(ask(poll.witnesses.front(), poll));
@@ -191,7 +191,7 @@ Task<> ClusterClock::ask(Witness witness, Poll& poll) {
   answered_.notify();
 }
 
-// Without a sound file the count begins at the next vote.
+// If the file is missing or damaged, the counted time restarts at the next vote.
 Task<> ClusterClock::load_count() {
   const auto text = co_await read_small_file(env_, kClockFile);
   if (!text) co_return;

@@ -26,12 +26,12 @@ class ClusterClock {
   ClusterClock(Env& env, MetadataGroup& root, RaftPeers& peers, rpc::Client& client);
 
   void register_with(rpc::Server& server);
-  // For ever.
+  // Keeps the cluster's time up to date, until cancelled.
   Task<> run();
 
   // False until the first vote, and between a step of the machine's clock and the next vote.
   bool is_checked() const;
-  // Waits for that vote: a round trip, or about a second if servers do not answer.
+  // Waits until is_checked(): a round trip, or about a second if servers do not answer.
   Task<> check();
   WallTime stamp() const;
   std::optional<WallTime> trusted() const;
@@ -70,7 +70,7 @@ class ClusterClock {
   ClockVote vote_;
   std::optional<ClockVote::Offsets> offsets_;
   Duration own_at_vote_{};
-  std::optional<size_t> alone_among_;  // servers in the map, if none of them answered
+  std::optional<size_t> alone_among_;  // the number of servers in the map, if none of them answered
   size_t votes_ = 0;
   Instant next_vote_;
   Event wanted_{env_};

@@ -36,7 +36,7 @@ class MemoryGauge {
   struct Heard {
     MemoryReading reading;
     Instant at;
-    uint64_t own_table_bytes = 0;  // at that time
+    uint64_t own_table_bytes = 0;  // the size of this server's own tables at that time
   };
   void measure();
 

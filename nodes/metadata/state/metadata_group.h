@@ -19,7 +19,7 @@ namespace dogfs::nodes {
 class ClusterClock;
 class MemoryGauge;
 
-// Of the member of a group that is nearest to its limit.
+// The memory pressure of the group's member that is nearest to its limit.
 enum class MemoryPressure : uint8_t {
   kNone,
   kHigh,  // small files are stored on chunk servers, and inline files are moved there
@@ -37,11 +37,11 @@ class MetadataGroup {
   RaftHost& host() { return host_; }
   const metadata::StateMachine& state() const { return state_.machine(); }
 
-  // For one stretch of background work; take a new budget after each wait.
+  // A row budget for one slice of background work; take a new budget after each wait.
   metadata::RowBudget budget() const { return state_.budget(); }
   metadata::RowListeners& listeners() { return state_.listeners(); }
 
-  // The state as it is now, for ever.
+  // Returns an immutable snapshot of the current state.
   metadata::Snapshot freeze() { return state_.freeze_rows(); }
 
   // kUnsupported when the cluster's version does not allow the command: it must not reach the log,
@@ -51,19 +51,20 @@ class MetadataGroup {
   uint32_t newest_version() const;
   // The bytes of a Response and the index at which it was given. Errors as RaftHost::propose.
   Task<Result<Committed>> execute(metadata::Command command);
-  // The same for the bytes of a command that was checked, without a coroutine: as the host's.
+  // Proposes an encoded command that was already checked; `then` is as in RaftHost::propose.
   void execute(std::string_view command, RaftHost::ProposalThen then);
-  // What the leader knew when it chose an operation, and its entry cannot check. A transaction
-  // takes time, so it asks again just before its deciding entry, and gives kPrecondition on false.
+  // A condition that the leader relied on for an operation, and that the log entry cannot check. A
+  // transaction takes time, so it asks again just before its deciding entry, and gives
+  // kPrecondition on false.
   using Premise = std::function<bool()>;
-  // An operation of the leader itself. The operation's own refusal is an error here, too.
+  // Proposes an operation of the leader itself. The operation's own refusal is an error here, too.
   Task<Result<metadata::Reply>> propose(metadata::Operation operation, Premise premise = {});
 
   bool leading() const { return host_.leading(); }
   Term term() const { return host_.core().term(); }
-  // Still the leader that it was: what was seen as that leader may be acted on.
+  // Whether this server still leads in `term`, and so may act on what it saw in that term.
   bool leads(Term term) const { return leading() && this->term() == term; }
-  // It has applied an entry of the present term, and so all that earlier leaders acknowledged.
+  // Whether an entry of the current term is applied, and so all that earlier leaders acknowledged.
   bool is_current() const { return host_.core().log().term_at(host_.applied()) == term(); }
   // Waits until this server leads.
   Task<> leadership();
@@ -90,10 +91,10 @@ class MetadataGroup {
   void set_finisher(Finisher finisher) { finisher_ = std::move(finisher); }
   // Notified when locks, decisions or slots may have changed.
   Event& stepped() { return stepped_; }
-  // Until when a transaction waits for a lock. Drawn, so that of two that wait for each other one
-  // gives up first.
+  // The deadline of a transaction's wait for a lock. It is randomised, so that one of two
+  // deadlocked transactions gives up first.
   Instant end_of_patience();
-  // While one lives, new transactions let it go first.
+  // Marks a request that waits for locks. While a Waiter exists, new transactions yield to it.
   class Waiter {
    public:
     explicit Waiter(MetadataGroup& group) : group_(group) { ++group_.waiters_; }

@@ -19,8 +19,8 @@ struct KnownUser {
   trust::ClientKey key;
   Caller caller;
   metadata::Asker asker;
-  std::optional<int64_t> expires = {};  // of the access key, in seconds since 1970
-  mutable VerdictCache verdicts = {};   // of `caller`
+  std::optional<int64_t> expires = {};  // the access key's expiry, in seconds since 1970
+  mutable VerdictCache verdicts = {};   // cached access decisions for `caller`
 };
 
 // Whether kDisabledListPath names the caller's user or key. Only the root group has that file.
@@ -48,8 +48,8 @@ class UserDirectory {
   const metadata::StateMachine& machine_;
   bool indexed_ = false;
   std::map<crypto::Key, std::string> access_keys_;
-  std::map<std::string, crypto::Key> public_keys_;  // the reverse
-  std::set<std::string> changed_keys_;              // since the index was updated
+  std::map<std::string, crypto::Key> public_keys_;  // the inverse of access_keys_
+  std::set<std::string> changed_keys_;  // access keys changed since the index was updated
   std::map<crypto::Key, std::optional<KnownUser>> users_;
 };
 

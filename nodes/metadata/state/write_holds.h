@@ -1,7 +1,7 @@
 #pragma once
 // WriteHolds: the paths whose writers a group's leader delays, so that a read of several groups can
-// find its rows unchanged. A hold lies in memory and ends by itself. No answer depends on it: the
-// read checks its rows either way. Owned by the MetadataGroup; one thread.
+// find its rows unchanged. A hold is only in memory and ends by itself. No answer depends on it:
+// the read checks its rows either way. Owned by the MetadataGroup; one thread.
 
 #include <chrono>
 #include <functional>

@@ -1,6 +1,6 @@
 #pragma once
-// When a leader has bytes moved. The defaults are those of a real cluster; the simulator shortens
-// them.
+// The thresholds at which a leader starts compaction. The defaults are those of a real cluster; the
+// simulator shortens them.
 
 #include <chrono>
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace dogfs::nodes {
 struct RewriteOptions {
   // A block with dead bytes waits so long, because its other files may go soon, too.
   Duration sparse_for = std::chrono::minutes(10);
-  Duration inline_for = std::chrono::minutes(20);  // without a change; then a file is cold
+  Duration inline_for = std::chrono::minutes(20);  // an inline file unchanged this long is cold
   uint64_t inline_batch_bytes = limits::kMiB;      // fewer cold bytes stay in memory
 };
 

@@ -24,9 +24,9 @@ class RewritesTerm {
   std::array<std::deque<PlannedRewrite>, metadata::kRewriteReasons> ready_;
   std::map<NodeId, std::vector<PlannedRewrite>> running_;
   std::deque<std::pair<Instant, LogIndex>> applied_;  // samples, which give the age of an entry
-  size_t servers_ = 0;                                // that take tasks
-  std::optional<uint64_t> rate_;                      // of conversions, in bytes a second
-  int64_t credit_bytes_ = 0;                          // under that rate
+  size_t servers_ = 0;                                // the number of chunk servers that take tasks
+  std::optional<uint64_t> rate_;  // the rate limit of conversions, in bytes a second
+  int64_t credit_bytes_ = 0;      // token bucket for rate_
   Instant credited_at_{};
 };
 

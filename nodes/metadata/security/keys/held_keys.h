@@ -22,7 +22,7 @@ class HeldKeys {
   Task<bool> refresh();
   // A request has missed a key, so the source is read soon.
   void missed();
-  // Does the reading for refresh() and missed(). For ever.
+  // Reads the key source for refresh() and missed(), until cancelled.
   Task<> run();
 
   const encryption::MasterKeys& keys() const { return keys_; }
@@ -32,7 +32,7 @@ class HeldKeys {
   bool has_source() const { return source_.read != nullptr; }
   // The ring's master keys, as masters_of_ring() gives them.
   std::vector<uint64_t> masters() const;
-  // Of these, the key that this server holds worst; 0: the ring is empty.
+  // The ring's master key that this server holds least safely; 0 if the ring is empty.
   uint64_t needed() const;
   bool lacks_needed() const;
   void describe(KeyHolder& self) const;
@@ -51,9 +51,9 @@ class HeldKeys {
   Event wanted_;
   Event loaded_;
   bool loading_ = false;
-  uint64_t loads_ = 0;  // that have ended
+  uint64_t loads_ = 0;  // the number of finished reads of the source
   Instant loaded_at_;
-  Instant rests_until_;  // so a caller who asks again after a slow command gets its result
+  Instant rests_until_;  // no reload before this, so a retry sees a slow command's result
 };
 
 }  // namespace dogfs::nodes

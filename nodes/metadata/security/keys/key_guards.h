@@ -9,12 +9,12 @@
 
 namespace dogfs::nodes {
 
-// A voter that stays has the key stored, and no server without the key replaces a holder.
+// Checks that a remaining voter has the key stored, and that no keyless server replaces a holder.
 Result<void> check_key_stays(const KeyCensus& census, const raft::MemberChange& change,
                              const std::vector<raft::Member>& voters);
-// The server is not known to lack the key.
+// Fails if the server is known to lack the master key.
 Result<void> check_has_key(const KeyCensus& census, NodeId node);
-// A group does not trade holders of the key for servers that lack it.
+// Fails if a group would trade holders of the master key for servers that lack it.
 Result<void> check_key_of_move(const KeyCensus& census, const std::vector<raft::Member>& from,
                                const std::vector<raft::Member>& to);
 

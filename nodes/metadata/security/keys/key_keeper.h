@@ -1,7 +1,7 @@
 #pragma once
-// KeyKeeper: does all that needs a metadata server's master keys, outside the state
-// machine. It judges commands before they enter the log, and adds keys to answers. The caller has
-// checked the asker's rights before. Owned by the metadata node; one thread.
+// KeyKeeper: does all that needs a metadata server's master keys, outside the state machine. It
+// checks commands before they enter the log, and adds keys to answers. The caller has checked the
+// user's rights before. Owned by the metadata node; one thread.
 
 #include <map>
 #include <string>
@@ -16,7 +16,7 @@ class KeyKeeper {
  public:
   KeyKeeper(Env& env, HeldKeys& held, KeyWatch& watch) : env_(env), held_(held), watch_(watch) {}
 
-  // The state that a request is judged by. `current` as MetadataGroup::is_current.
+  // The state that a request is checked against. `current` is MetadataGroup::is_current().
   struct View {
     const metadata::StateMachine& state;
     bool current = false;

@@ -12,11 +12,11 @@ namespace {
 
 constexpr Duration kKeyCensusEvery = 1s;
 constexpr Duration kKeyCensusLasts = 5s;
-// A group takes no changes during an attempt, and plain files need no key.
+// Handovers are retried seldom: each attempt blocks changes, and plain files need no key.
 constexpr Duration kKeyHandoverAgainAfter = 10s;
 constexpr size_t kKeyCensusRequestsMax = 1024;
 
-// Others learn no path, and cannot make the server read anything.
+// Other roles must not learn the key file's path, or make the server read it.
 bool looks_after_keys(trust::Role role) {
   return role == trust::Role::kUnchecked || role == trust::Role::kMetadata ||
          rights::kOperators.has(role);
@@ -82,7 +82,7 @@ Task<KeyCensus> KeyWatch::survey(std::optional<KeyHolder> newcomer) {
   co_return out;
 }
 
-// A request expires no later than its census does.
+// A request expires no later than the answers that were collected for it.
 Result<KeyCensus> KeyWatch::census_for(const std::string& request) {
   const Instant now = env_.now();
   std::erase_if(requests_, [now](const auto& each) { return each.second.expires <= now; });

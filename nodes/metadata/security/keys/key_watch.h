@@ -21,17 +21,17 @@ class KeyWatch {
       : env_(env), held_(held), root_(root), peers_(peers), client_(client), wanted_(env) {}
 
   using LedGroups = std::function<std::vector<MetadataGroup*>()>;
-  // For ever.
+  // Polls the other servers' keys and hands groups over, until cancelled.
   Task<> run(LedGroups led);
 
-  // This server as it is now, and the others as they answered within the last seconds.
+  // The master keys of this server now, and of the others as reported in the last seconds.
   KeyCensus census() const;
   // Asks all members now, and the server that is about to join.
   Task<KeyCensus> survey(std::optional<KeyHolder> newcomer = {});
-  // For callers that cannot wait: a census that began after the first call with this `request`.
-  // kUnavailable until there is such a census.
+  // For callers that cannot wait: a poll of the servers that began after the first call with this
+  // `request`. kUnavailable until there is such a poll.
   Result<KeyCensus> census_for(const std::string& request);
-  // This server lacks the key, and will hand the group to a server that holds it.
+  // Whether this server lacks the key, and will hand the group to a server that holds it.
   bool expects_successor(MetadataGroup& group);
 
   // Answers ask_key_holders(). kUnavailable: the key file hangs.
@@ -49,7 +49,7 @@ class KeyWatch {
     Instant again_at;
   };
   struct Request {
-    uint64_t round = 0;  // that it waits for
+    uint64_t round = 0;  // the polling round that the request waits for
     Instant expires;
   };
 

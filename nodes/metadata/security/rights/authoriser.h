@@ -25,11 +25,11 @@ using BucketCache = std::map<InodeId, BucketPointer>;
 struct Subject {
   std::string path;
   BucketPointer bucket;
-  std::string key;  // of a directory: its prefix, which is empty for the bucket
+  std::string key;  // for a directory, its prefix, which is empty for the bucket
   AccessQuestion::Object object = AccessQuestion::Object::kNotLookedUp;
-  metadata::InodeAttributes attributes = {};  // of a file that was found
+  metadata::InodeAttributes attributes = {};  // set if the file was found
   std::string version = {};                   // if not empty, S3's actions for versions apply
-  std::optional<metadata::FileEncryption> encryption = {};  // of a file that was found
+  std::optional<metadata::FileEncryption> encryption = {};  // set if an encrypted file was found
 
   void found(const metadata::Tables& tables, const metadata::FileRow& row) {
     found(row.attributes);
@@ -49,7 +49,7 @@ class Authoriser {
     const KnownUser& user;
     const crypto::Mac* ticket_key = nullptr;  // null: this server has no certificate yet
     int64_t now = 0;                          // seconds since 1970
-    bool as_root = false;                     // as Asker::root; the user has the right to it
+    bool as_root = false;  // the user acts as root (Asker::root), and is allowed to
   };
   // `clearance` gets the preconditions; null for a query.
   Authoriser(const Parts& parts, std::string_view host, metadata::Clearance* clearance)
@@ -79,7 +79,7 @@ class Authoriser {
   // kDenied; kNotFound for a missing file, if the user may learn that.
   Result<void> require(std::string_view action, Subject& subject);
   Result<void> require(std::string_view action, Subject& subject, const AccessFacts& facts);
-  // True: the action is allowed if the file exists. False says nothing. It looks nothing up.
+  // True if the action is allowed should the file exist; false is inconclusive. Does no lookup.
   bool allows_if_present(std::string_view action, const Subject& file) const;
   // For actions that only the user's own policies decide, without a bucket's settings.
   Result<void> require_own(std::string_view action, std::string_view bucket) const;

@@ -79,7 +79,7 @@ Result<void> require_deletions(Authoriser& authoriser, const Subject& top, Inode
   return {};
 }
 
-// The client takes kTooLarge to mean that the move is possible, so its other obstacles come first.
+// The client takes kTooLarge to mean that the move is possible, so its other refusals come first.
 Result<void> check_move_target(Authoriser& authoriser, const metadata::Rename& operation) {
   const std::string& to = operation.to;
   if (to.starts_with(operation.from + '/'))

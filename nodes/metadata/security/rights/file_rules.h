@@ -10,7 +10,7 @@ namespace dogfs::nodes::rights {
 struct Creation {
   const metadata::Labels& labels;
   bool if_absent = false;
-  const Subject* source = nullptr;  // of a copy or a move, which keeps the source's encryption
+  const Subject* source = nullptr;  // the source of a copy or move, whose encryption is kept
   bool customer_key = false;        // a put with a customer key (SSE-C)
 };
 Result<void> require_creation(Authoriser& authoriser, Subject& target, const Creation& creation);

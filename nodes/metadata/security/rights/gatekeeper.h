@@ -1,7 +1,7 @@
 #pragma once
 // Gatekeeper: decides whether a caller may send a command or a query to the metadata, and names the
-// asker in it. A caller without credentials passes unchanged if the cluster requires none. Owned by
-// the RequestService; one thread.
+// calling user in it. A caller without credentials passes unchanged if the cluster requires none.
+// Owned by the RequestService; one thread.
 //
 // It authorises against the applied state. Its owner makes sure that this state is current.
 
@@ -33,17 +33,16 @@ class Gatekeeper {
       : env_(env), state_(state), users_(users), root_(root) {}
 
   // Brings the principal up to date: the state may have moved on since the call arrived. kDenied:
-  // the cluster does not know the key; kUnavailable: it has just begun to require proofs.
+  // the cluster does not know the key; kUnavailable: it has just begun to require authentication.
   Result<void> identify(trust::Principal& principal);
 
-  // Gives the command of a checked caller its asker and its clearance. Errors: kDenied, and those
-  // of user_rules.h.
-  // `view`: the state, or a view of it with the rows of other groups.
+  // Gives the command of a checked caller its user and its preconditions. Errors: kDenied, and
+  // those of user_rules.h. `view`: the state, or a view of it with the rows of other groups.
   Result<void> clear(const metadata::StateMachine& view, const rpc::Peer& peer,
                      metadata::Command& command);
   // The part of clear() that checks the role and the session, but not the operation's paths.
   Result<void> clear_session(const trust::Principal& principal, metadata::Command& command);
-  // Authorises `question` and sets its asker; `answer` then computes the full answer.
+  // Authorises `question` and sets its calling user; `answer` then computes the full answer.
   metadata::QueryResponse answer(const metadata::StateMachine& view, const rpc::Peer& peer,
                                  metadata::Question& question, const Answerer& answer);
 

@@ -16,7 +16,7 @@ class KeyUseBook {
 
   KeyUses& uses() { return uses_; }
   void register_with(rpc::Server& server);
-  // For ever.
+  // Saves the key uses and exchanges them with other servers, until cancelled.
   Task<> run();
 
  private:

@@ -64,7 +64,7 @@ Result<void> require_rewrite(Authoriser& authoriser, Subject& file) {
   return require_creation(authoriser, file, {{}});
 }
 
-// The lookup is a precondition, so that the file is still at the path that was judged.
+// The lookup is a precondition, so that the file is still at the path that was authorised.
 Result<void> require_write(Authoriser& authoriser, const metadata::InodeName& name) {
   TRY(file, authoriser.opened_file(name.file, name.opening));
   authoriser.look(name.opening.path);
@@ -148,7 +148,7 @@ Result<void> clear(Authoriser& authoriser, Put& operation) {
                         operation.key);
 }
 
-// These need no rule: the sender's session owns the upload or the claim, which was authorised when
+// These need no rule: the sender's session owns the upload or the lease, which was authorised when
 // it began. The state machine authorises RevokeClaim. The last three change no file.
 template <class Step>
   requires std::same_as<Step, metadata::AllocateBlocks> ||

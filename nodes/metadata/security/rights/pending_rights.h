@@ -12,7 +12,7 @@ namespace dogfs::nodes::rights {
 // `user` is null for a key that the group does not know; any change might make that key valid.
 bool has_pending_rights(const metadata::Tables& tables, const KnownUser* user);
 
-// kUnavailable.
+// The kUnavailable error for a user whose rights are being changed.
 Error rights_are_pending();
 
 }  // namespace dogfs::nodes::rights

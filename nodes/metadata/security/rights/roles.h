@@ -10,7 +10,7 @@
 namespace dogfs::nodes::rights {
 
 // The sets that the table names.
-inline constexpr trust::Roles kNone{};  // only the leader itself proposes it
+inline constexpr trust::Roles kNone{};  // for operations that only the leader itself proposes
 inline constexpr trust::Roles kChunk = trust::Role::kChunk;
 inline constexpr trust::Roles kAdmins = trust::Role::kAdmin;
 inline constexpr trust::Roles kOperators = kAdmins | trust::Role::kGateway;

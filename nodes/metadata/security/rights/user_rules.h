@@ -9,8 +9,8 @@
 
 namespace dogfs::nodes::rights {
 
-// It may rewrite the operation: a new file gets the owner that S3 would give it. kTooLarge: the
-// client has to take a tree file by file.
+// Authorises the operation, and may rewrite it: a new file gets the owner that S3 would give it.
+// kTooLarge: the client has to take a tree file by file.
 Result<void> clear_operation(Authoriser& authoriser, metadata::Operation& operation);
 
 // The answer, without the entries and labels that the user may not see. `answer` gives it whole.

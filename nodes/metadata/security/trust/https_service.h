@@ -8,7 +8,7 @@
 
 namespace dogfs::nodes {
 
-// All of them outlive the server.
+// All these references must outlive the rpc server.
 struct HttpsServiceParts {
   Env& env;
   MetadataGroup& group;

@@ -23,7 +23,7 @@ class TrustBook {
 
   const trust::State& state() const { return env_.trust()->state(); }
   ServerTrust& own() { return own_; }
-  // After it, state() holds all that was acknowledged. Errors of RaftHost::read_barrier.
+  // Waits until state() has all acknowledged changes. Errors of RaftHost::read_barrier.
   Task<Result<void>> barrier();
 
   // Called again if another change came first. If it returns an error, nothing changes.
@@ -34,7 +34,7 @@ class TrustBook {
   // A chunk server may speak only for its own node. kDenied; kPrecondition for a key that is no
   // node's yet.
   Result<void> check_sender(const rpc::Peer& peer, NodeId node) const;
-  // The same for a registration. A new key takes a node only while that node's server is silent.
+  // Checks the sender of a registration. A new key may take over only an unresponsive node.
   Task<Result<void>> check_registration(rpc::Peer peer, proto::RegisterRequest request,
                                         Liveness& liveness);
   // Confirms the caller's key as the key of this node, if the caller has a pinned key.

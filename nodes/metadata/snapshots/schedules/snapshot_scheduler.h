@@ -14,9 +14,9 @@ namespace dogfs::nodes {
 class SnapshotSchedulerTerm {
  protected:
   std::vector<metadata::Schedule> schedules_;
-  bool outdated_ = true;                     // their rows have changed since they were read
-  bool may_have_surplus_ = true;             // of snapshots
-  std::map<std::string, Instant> retry_at_;  // by the paths whose last snapshot has failed
+  bool outdated_ = true;          // the schedules' rows have changed since they were read
+  bool may_have_surplus_ = true;  // some snapshots may be due for deletion
+  std::map<std::string, Instant> retry_at_;  // retry times of paths whose last snapshot failed
 };
 
 class SnapshotScheduler final : public LeaderLoopWith<SnapshotSchedulerTerm>, RowFollower {
