@@ -12,7 +12,7 @@ namespace {
 
 using metadata::Obstacle;
 
-// Others would have to move the inode again during each attempt.
+// Retries after a stale path. To exhaust them, others must move the inode during each attempt.
 constexpr int kPathAttemptsMax = 16;
 
 bool is_too_long(const Inode& inode, std::string_view child = {}) {
@@ -29,7 +29,7 @@ int errno_of_target(const metadata::Operation& operation, const Error& error) {
   return error.is(Code::kInvalid) ? EINVAL : 0;
 }
 
-// The obstacles that the caller of change() overcomes.
+// The refusals that the caller of change() handles itself.
 bool is_for_caller(Obstacle obstacle) {
   return obstacle == Obstacle::kClaimLost || obstacle == Obstacle::kNeedsKey ||
          obstacle == Obstacle::kNeedsBlocks || obstacle == Obstacle::kChanged ||
@@ -141,7 +141,7 @@ Task<Attempt<metadata::InodeFound>> ClusterCalls::inspect(InodePointer inode,
     parts_.inodes.find_at(*inode, directory, found->moved_name);
     std::ignore = co_await inspect(directory);  // else the next request is stale again
   } else if (tries_ticket && found->status.links > 0) {
-    // It has lost the name that it was seen by, and still has that of its ticket.
+    // The file has lost its last known name, but still has the path in its ticket.
     parts_.inodes.find_at(*inode, nullptr, inode->name);
     inode->own_path = query.inode.opening.path;
   }
@@ -177,7 +177,7 @@ Task<Attempt<InodePointer>> ClusterCalls::look_up(InodePointer directory, std::s
         parts_.inodes.find_at(*inode, directory, name);
       CO_TRY_VOID(co_await take(inode, *found, asked));
       if (found->status.partial && !parts_.inodes.is_fresh(*inode))
-        std::ignore = co_await inspect(inode);  // without its group, it shows older times
+        std::ignore = co_await inspect(inode);  // on failure, older times are shown
       co_return inode;
     }
     if (found && found->obstacle != Obstacle::kStale) co_return refuse(found->obstacle);
@@ -232,7 +232,7 @@ Task<Attempt<metadata::InodeChanged>> ClusterCalls::change(std::vector<InodePoin
     auto done = co_await execute(operation, persists);
     const std::string path = named.empty() ? parts_.options.path : named.front()->path();
     if (!done && !named.empty() && metadata::is_plain_put_refusal(done.error())) {
-      // The leader keeps plain inline bytes out of its log. It judges by the path, which a removed
+      // The leader keeps plain inline bytes out of its log. It decides by the path, which a removed
       // file no longer has.
       CO_TRY(found, co_await inspect(named.front()));
       const bool needs_key = !found.layout.key_name.empty();
@@ -289,7 +289,7 @@ Task<> ClusterCalls::settle_caches(InodePointer inode) {
   const NodeNumber node = parts_.inodes.number_of(*inode);
   const uint64_t length = inode->status ? inode->status->length : 0;
   co_await parts_.kernel.invalidate(node, 0);
-  // Only now, or the zeros behind the old end in the last page would become bytes of the file.
+  // Extend only after the invalidation, or the zeros past the old end would become file bytes.
   if (length > 0 && !inode->is_directory() && inode->status->type == metadata::FileType::kRegular)
     co_await parts_.kernel.extend(node,
                                   std::min({length, inode->status->length,

@@ -30,11 +30,11 @@ struct MountParts {
   FileRecords records{handover};
   MountCounts counts = {};
   MountClock clock{env};
-  std::optional<metadata::Asker> user = {};  // whom the cluster checks, if anybody
+  std::optional<metadata::Asker> user = {};  // the user whose permissions the cluster checks
   Nursery* background = nullptr;             // while FileSystem::run() runs
   uint32_t cluster_version = 0;              // as in InodeFound, when the mount last asked
 
-  // The cluster checks modes, and not the kernel.
+  // Whether this is an ordinary user's mount, where the cluster checks modes and not the kernel.
   bool is_users() const { return user && !user->root; }
   void spawn(Task<> task) const {
     if (background != nullptr) background->spawn(std::move(task));
@@ -45,13 +45,13 @@ class ClusterCalls {
  public:
   explicit ClusterCalls(MountParts& parts) : parts_(parts) {}
 
-  // Of an inode by its id. The caller says in `query` what else it wants to know.
+  // Fetches an inode's status by its id. `query` selects further details.
   Task<Attempt<metadata::InodeFound>> inspect(InodePointer inode, metadata::InodeQuery query = {});
   Task<Attempt<InodePointer>> look_up(InodePointer directory, std::string name);
   Task<Attempt<metadata::Listing>> list(InodePointer directory, std::string after, uint32_t count);
 
   // `make` is called for each attempt, with the paths of that moment; `named` are the inodes whose
-  // paths it uses. Obstacles that the mount has to overcome are in the result; all others are
+  // paths it uses. Refusals that the mount has to overcome are in the result; all others are
   // errors. A change that `persists` is sent until it is answered, whatever the timeout is.
   using Maker = std::function<metadata::Operation()>;
   Task<Attempt<metadata::InodeChanged>> change(std::vector<InodePointer> named, Maker make,
@@ -60,21 +60,21 @@ class ClusterCalls {
 
   // Waits until the kernel has dropped what others have changed since it cached the inode.
   Task<> settle_caches(InodePointer inode);
-  // The same in the background, if a program may have the file open.
+  // Runs settle_caches() in the background, if a program may have the file open.
   void settle_caches_soon(const InodePointer& inode);
 
   // On a hard mount, pauses after a refusal that will pass. True: send the request again.
   Task<bool> outwait(Error error, Backoff* backoff) const;
   static constexpr Backoff kOutageBackoff{100ms, 1s};
 
-  // Logs what an errno cannot say.
+  // Converts the error, and logs the details that an errno cannot carry.
   std::unexpected<Failure> failure(std::string_view path, const Error& error) const;
 
  private:
   Task<Result<metadata::InodeChanged>> execute(metadata::Operation operation, bool persists);
   Task<Result<metadata::InodeFound>> ask(metadata::InodeQuery query);
   Task<Attempt<>> take(InodePointer inode, metadata::InodeFound& found, Asked asked);
-  // True: the inode has another path now. ESTALE: it is gone.
+  // Looks the inode up by its id. Returns true if its path has changed; ESTALE if it is gone.
   Task<Attempt<bool>> find_again(InodePointer inode);
   Task<Attempt<bool>> find_any_again(std::vector<InodePointer> named);
   bool may_be_stale(const Error& error) const;

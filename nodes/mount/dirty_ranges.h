@@ -16,20 +16,20 @@ class DirtyRanges {
 
   bool empty() const { return pieces_.empty(); }
   uint64_t end() const;
-  // Stretches without a gap.
+  // The number of contiguous dirty ranges.
   size_t range_count() const { return range_count_; }
   std::vector<metadata::FileRange> ranges() const;
   // The bytes of all ranges, in order.
   std::vector<Buffer> buffers() const;
 
-  // Writes its bytes of the range into another.
+  // Writes the dirty bytes within `range` into `other`.
   void copy_to(DirtyRanges& other, metadata::FileRange range) const;
-  // Copies its bytes into memory that holds the file from `offset` on.
+  // Copies the dirty bytes into memory that holds the file from `offset` on.
   void paint(std::span<uint8_t> memory, uint64_t offset) const;
 
  private:
   using Pieces = std::map<uint64_t, Buffer>;
-  // The first piece that ends at the offset or behind it.
+  // The first piece that ends at the offset or after it.
   Pieces::const_iterator first_reaching(uint64_t offset) const;
 
   Pieces pieces_;  // by offset; no two overlap

@@ -1,5 +1,5 @@
 #pragma once
-// Failure: why a step of a mount failed. The mount decides by its code, reason or obstacle, and
+// Failure: why a step of a mount failed. The mount decides by its code, reason or refusal, and
 // turns it into an errno only for the kernel, as the manual pages of the system calls name them.
 // Pure.
 
@@ -28,7 +28,7 @@ class Failure {
   bool is(Code code) const { return code_ == code; }
   bool is(Reason reason) const { return reason_ == reason; }
   bool is(metadata::Obstacle obstacle) const { return obstacle_ == obstacle; }
-  // Servers were missing or busy. After Code::kUnknown a change may have been applied.
+  // Whether servers were missing or busy. After Code::kUnknown a change may have been applied.
   bool is_transient() const;
   // The errno. It is implicit, so that a failed Attempt converts to an Outcome.
   operator int() const { return number_; }

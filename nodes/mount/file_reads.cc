@@ -8,7 +8,7 @@ namespace dogfs::mount {
 namespace {
 
 constexpr uint64_t kLocatedBytes = 8 * limits::kMiB;
-// Of attempts that give no byte, because others change the file during each.
+// The limit on read attempts that return no byte because others keep changing the file.
 constexpr int kReadAttemptsMax = 16;
 constexpr Duration kReadPause = 200ms;
 
@@ -49,7 +49,7 @@ Task<Attempt<FileReads::Places>> FileReads::locate(InodePointer inode, uint64_t 
   if (found.location) {
     places = places_of(*std::move(found.location));
   } else {
-    // It is being appended to, and only a chunk server knows its end.
+    // The file is being appended to, and only a chunk server knows its end.
     const metadata::LocateQuery query{
         .file = inode->file, .offset = offset, .opening = found.opening};
     auto opened =
@@ -90,7 +90,7 @@ Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode
     if (inode->open && inode->open->places == places) inode->open->places = nullptr;
     places = nullptr;
     const Error& error = got.error();
-    if (error.is(Code::kInvalid)) co_return refuse(EACCES);  // it needs a customer's key
+    if (error.is(Code::kInvalid)) co_return refuse(EACCES);  // the file needs a customer key
     const bool is_outage = error.is(Code::kUnavailable) && !nodes::is_changed_meanwhile(error);
     const int most = error.is(Code::kUnavailable) ? kReadAttemptsMax : 2;
     if (parts_.env.now() >= deadline || (!is_outage && attempts >= most)) {
@@ -101,7 +101,7 @@ Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode
 }
 
 // The dirty bytes are taken first. A commit that ends later finds them here, and one that has ended
-// before has dropped the places.
+// before has dropped the cached locations.
 Task<Attempt<std::vector<Buffer>>> FileReads::read(InodePointer inode, metadata::FileRange range) {
   while (!budget_.has_room(range.length)) co_await budget_.wait();
   struct Taken {

@@ -21,7 +21,7 @@ class FileReads {
   // Keeps the location of an answer for later reads, unless the file has changed since.
   void remember(Inode& inode, metadata::InodeFound found);
 
-  // Fewer bytes only where the file ends. No appends of this mount may be under way.
+  // Returns fewer bytes only at the end of the file. This mount must have no appends in flight.
   Task<Attempt<std::vector<Buffer>>> read(InodePointer inode, metadata::FileRange range);
 
   // The committed bytes of these ranges, all of one version. EAGAIN: the file changed meanwhile.

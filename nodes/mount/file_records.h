@@ -21,13 +21,12 @@ class FileRecords {
   // A handle that finds no slot works, but ends with its worker.
   void add(const HandleRecord& record);
   void remove(HandleNumber handle);
-  // Also of a handle that is revoked; 0 for an unknown handle.
+  // The handle's file, even if the handle is revoked; 0 for an unknown handle.
   InodeId file_of(HandleNumber handle) const;
   // The handles of earlier workers that this worker may serve, and does not serve yet.
   std::vector<HandleRecord> inherited(InodeId file) const;
   void adopt(InodeId file) { inherited_.erase(file); }
-  // Whoever has a file open for reading and writing may store into its pages, which all users
-  // share.
+  // The users who have the file open read-write, and so may dirty its shared pages by mmap.
   std::set<uint32_t> mappers_of(InodeId file) const;
   std::set<InodeId> mappable_by(const std::set<uint32_t>& users) const;
 
@@ -36,7 +35,7 @@ class FileRecords {
   void mark_dirty(InodeId file);
   void mark_clean(InodeId file);
   void note_loss(InodeId file, int error);
-  // The file is emptied or removed, so later descriptors miss nothing.
+  // Forgets a lost write once the file is emptied or removed, as later descriptors miss nothing.
   void forget_loss(InodeId file);
 
   // Each gives the errno that the system call has to report, or 0.
@@ -48,7 +47,7 @@ class FileRecords {
   struct Handle {
     HandleRecord record;
     std::optional<uint32_t> slot;
-    bool has_failed_write = false;  // with record.error
+    bool has_failed_write = false;  // a write has already failed with record.error
   };
 
   void save(const Handle& handle);
@@ -58,9 +57,9 @@ class FileRecords {
 
   Handover& handover_;
   std::map<HandleNumber, Handle> handles_;
-  std::map<InodeId, uint32_t> unsynced_;  // their slots
+  std::map<InodeId, uint32_t> unsynced_;  // each unsynced file's slot in the Handover
   std::map<InodeId, std::set<HandleNumber>> inherited_;
-  std::map<std::pair<InodeId, uint32_t>, int> mappers_;  // handles, by file and user
+  std::map<std::pair<InodeId, uint32_t>, int> mappers_;  // handle counts, by file and user
 };
 
 }  // namespace dogfs::mount

@@ -13,7 +13,7 @@ namespace {
 constexpr uint32_t kUsualDirectoryMode = 0755;
 constexpr uint32_t kUsualFileMode = 0644;
 constexpr uint32_t kSymlinkMode = 0777;
-constexpr Duration kReleaseClaimsLimit = waits::kCommit;  // claims also end by themselves
+constexpr Duration kReleaseClaimsLimit = waits::kCommit;  // unreleased leases expire
 
 size_t quarter_of(const MountOptions& options) { return options.memory_bytes / 4; }
 
@@ -51,7 +51,7 @@ FileSystem::FileSystem(Env& env, nodes::Client& client, KernelCaches& kernel, Ac
       writes_(parts_, calls_, claims_, fence_, reads_, quarter_of(options)),
       locks_(parts_, calls_, claims_, lock_table_, writes_, barrier_) {}
 
-// A batch of a copy refers to the inode of its source, which may be its own.
+// Breaks reference cycles: a copy's batch refers to its source inode, which may own the batch.
 FileSystem::~FileSystem() {
   for (const auto& [id, inode] : claims_.open_files()) inode->open = nullptr;
 }
@@ -83,7 +83,7 @@ Task<Result<void>> FileSystem::attach() {
     co_return fail(Code::kNotFound, "there is no directory {}", metadata::shown(path));
   if (found.value.asker && !found.value.asker->user.empty()) parts_.user = found.value.asker;
   parts_.cluster_version = found.value.cluster_version;
-  // Otherwise the first change brings the time.
+  // Without this query, the mount learns the cluster's time from its first change.
   if (parts_.cluster_version >= metadata::kAgingVersion)
     if (const auto time = co_await parts_.client.cluster_time())
       parts_.clock.hear(time->stamp, parts_.env.now());

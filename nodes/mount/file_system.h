@@ -1,8 +1,8 @@
 #pragma once
-// FileSystem: a mount, behind the seam. It takes the requests of a kernel, shaped like those of
-// low-level FUSE, and answers with a result or an errno (README.md). Owned by the program, which
-// awaits attach() and then runs run() beside the requests. The client, the caches and the accounts
-// outlive it. One thread; any number of requests at a time.
+// FileSystem: the logic of a mount, independent of the real kernel. It takes the requests of a
+// kernel, shaped like those of low-level FUSE, and answers with a result or an errno (README.md).
+// Owned by the program, which awaits attach() and then runs run() beside the requests. The client,
+// the caches and the accounts outlive it. One thread; any number of requests at a time.
 //
 // It relies on the kernel as FUSE does: a node is used only while it is held, a handle only until
 // it is released, and changes of one directory, or of the length of one file, come one at a time.
@@ -24,7 +24,7 @@
 namespace dogfs::mount {
 
 // Gives the client the mount's timeout and its share of the mount's memory: a quarter each is for
-// the cache, for reads under way, for dirty bytes, and for their encoding.
+// the cache, for reads in flight, for dirty bytes, and for their encoding.
 void tune_client(const MountOptions& mount, nodes::ClientOptions& client);
 
 class FileSystem {
@@ -42,11 +42,11 @@ class FileSystem {
   bool needs_kernel_checks() const { return !parts_.is_users(); }
   // After attach(): the id of the mounted directory.
   InodeId directory_id() const { return (*parts_.inodes.held(kRootNode))->file.file; }
-  // Its client reads a tree snapshot. Such a mount writes no log entry.
+  // Whether the mount shows a tree snapshot. Such a mount writes no log entry.
   bool shows_snapshot() const;
-  // Commits in the background, and renews claims. Ends only by cancellation.
+  // Commits in the background, and renews leases. Ends only by cancellation.
   Task<> run();
-  // Commits all changes and ends all claims. False: some changes were lost.
+  // Commits all changes and ends all leases. False: some changes were lost.
   Task<bool> detach();
   MountCounts counts() const;
   // The time of a change that is made now.
@@ -80,7 +80,7 @@ class FileSystem {
   // `handle`: of ftruncate(2), else 0.
   Task<Outcome<Stat>> set_stat(Caller caller, NodeNumber node, StatChange change,
                                HandleNumber handle);
-  // Only where the kernel does not check modes. `mask` as of access(2).
+  // Needed only where the kernel does not check modes. `mask` is as in access(2).
   Task<Outcome<>> access(NodeNumber node, uint32_t mask);
   Task<Outcome<Space>> space(NodeNumber node);
 
@@ -89,7 +89,7 @@ class FileSystem {
   bool lacks_xattr(NodeNumber node, std::string_view name) const;
   Task<Outcome<std::string>> get_xattr(NodeNumber node, std::string name);
   Task<Outcome<std::vector<std::string>>> list_xattrs(NodeNumber node);
-  // Without a value it is removed. `exists`: XATTR_REPLACE if true, XATTR_CREATE if false.
+  // No `value` removes the attribute. `exists`: XATTR_REPLACE if true, XATTR_CREATE if false.
   Task<Outcome<>> set_xattr(NodeNumber node, std::string name, std::optional<std::string> value,
                             std::optional<bool> exists, Caller caller = {});
 
@@ -101,8 +101,8 @@ class FileSystem {
                                 uint32_t bits, OpenMode mode);
   Task<Outcome<std::vector<Buffer>>> read(HandleNumber handle, uint64_t offset, size_t length);
   Task<Outcome<>> write(HandleNumber handle, WritePlace place, Buffer bytes);
-  // Each close(2), also of a duplicate or in a child. It also releases the byte ranges that this
-  // owner has locked in the file.
+  // Called for each close(2), also of a duplicate or in a child. It also releases the byte ranges
+  // that this owner has locked in the file.
   Task<Outcome<>> flush(HandleNumber handle, uint64_t lock_owner);
   Task<Outcome<>> sync(HandleNumber handle);
   // After the last close(2) or munmap(2). `flock_owner`: whose flock(2) ends with it.
@@ -112,7 +112,7 @@ class FileSystem {
                            bool keeps_length);
   // lseek(2) with SEEK_DATA, or else SEEK_HOLE.
   Task<Outcome<uint64_t>> seek(HandleNumber handle, uint64_t offset, bool to_data);
-  // Gives how many bytes it has shared. EXDEV: the kernel has to copy them.
+  // Copies by sharing blocks, and returns the byte count. EXDEV: the kernel has to copy the bytes.
   Task<Outcome<uint64_t>> copy_range(HandleNumber from, uint64_t from_offset, HandleNumber to,
                                      metadata::FileRange range);
 
@@ -121,7 +121,7 @@ class FileSystem {
   // crash the owner would otherwise stay fenced for locks that it has given up.
   void note_flush(HandleNumber handle, uint64_t lock_owner);
   void note_release(HandleNumber handle);
-  // Both as in FileLocks. The claim of the lock does not count.
+  // See FileLocks::acquire() and FileLocks::test(). The lease id in `lock` is ignored.
   Task<Outcome<>> lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
                        Event* interrupt);
   Task<Outcome<std::optional<metadata::FileLock>>> test_lock(HandleNumber handle,
@@ -138,7 +138,7 @@ class FileSystem {
   Task<> recall_file(HandleRecord record);
   Task<Attempt<>> renew_status(InodePointer inode);
   bool knows_owners(const Inode& inode) const;
-  // Precedes stat_of(), which otherwise may show nobody as the owner, valid for no time.
+  // Resolves the owner and group. Without this, stat_of() may show an unknown owner, uncached.
   Task<Attempt<>> learn_owners(InodePointer inode);
   Stat stat_of(const Inode& inode) const;
   Entry entry_of(Inode& inode) const;
@@ -191,7 +191,7 @@ class FileSystem {
                                                      std::optional<uint64_t> flock_owner) const;
   Task<> leave_cluster();
 
-  const std::unique_ptr<Handover> own_handover_;  // unless the options name one
+  const std::unique_ptr<Handover> own_handover_;  // used if MountOptions::handover is null
   MountParts parts_;
   ClusterCalls calls_;
   Owners owners_;
@@ -209,10 +209,10 @@ class FileSystem {
   NameCache names_{parts_.inodes, parts_.options.memory_bytes};
   std::map<HandleNumber, Description> descriptions_;
   std::map<HandleNumber, std::shared_ptr<Listing>> listings_;
-  std::shared_ptr<Listing> unfinished_listing_;  // the latest that was closed before its end
+  std::shared_ptr<Listing> unfinished_listing_;  // the last listing closed before its end
   struct Retry {
     Instant told;
-    bool found_nothing = false;  // so its system call has ended, unless it creates the file
+    bool found_nothing = false;  // the lookup failed, which ends the call unless it creates
   };
   std::map<uint32_t, Retry> retrying_;  // threads that were told ESTALE
   bool has_unknown_threads_ = false;

@@ -93,7 +93,7 @@ Task<Attempt<>> FileSystem::change_inode(uint32_t user, InodePointer inode,
     co_return Attempt<>();
   }
   if (change.reshape) co_return refuse(EISDIR);
-  // The time of a name that is not passed on yet would lose against this change.
+  // Send a directory's pending mtime along, or this change would override it.
   if (!change.attributes.modified) change.attributes.modified = inode->unsent_time;
   inode->unsent_time.reset();
   const Instant asked = parts_.env.now();
@@ -149,7 +149,7 @@ Task<Outcome<>> FileSystem::access(NodeNumber node, uint32_t mask) {
   co_return Outcome<>();
 }
 
-// In bytes of files of that policy.
+// The cluster's capacity and free space, in bytes of files with this storage policy.
 Task<Attempt<Space>> FileSystem::cluster_space(placement::Policy policy) {
   if (!servers_ || parts_.env.now() - servers_asked_ >= kServersKeptFor) {
     auto map = co_await parts_.puts.session.query_for<placement::MapChanges>(metadata::MapQuery{});

@@ -14,7 +14,7 @@ namespace dogfs::mount {
 namespace {
 
 constexpr size_t kRetryingThreadsMax = 4096;
-constexpr Duration kRetryComesWithin = 30s;  // not counting its lookups
+constexpr Duration kRetryComesWithin = 30s;  // not counting the retry's lookups
 constexpr uint64_t kSmallestPageBytes = 4 * limits::kKiB;
 constexpr uint64_t kCopiedBytesMax = limits::kGiB;  // the kernel's answer has 32 bits
 
@@ -43,7 +43,7 @@ Attempt<FileSystem::Description> FileSystem::writable(HandleNumber handle) {
   return file;
 }
 
-// The kernel answers ESTALE by one more attempt, with fresh lookups. Those lie within the system
+// The kernel answers ESTALE by one more attempt, with fresh lookups. Those happen within the system
 // call, so that attempt may open whatever they have found.
 bool FileSystem::is_retry(const Caller& caller, bool creates) {
   if (caller.thread == 0) return has_unknown_threads_ = true;
@@ -97,7 +97,7 @@ Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
     co_await calls_.settle_caches(inode);
     co_return opened;
   }
-  // The cluster has to know a new mode, and an answer during a commit might be taken for its own.
+  // Flush first: the cluster must know a new mode, and a reply during a commit would be ambiguous.
   if (inode->open && (parts_.is_users() || inode->open->is_committing))
     CO_TRY_VOID(co_await writes_.drain(inode));
   const uint32_t links = inode->status->links;
@@ -188,7 +188,7 @@ Task<Outcome<std::vector<Buffer>>> FileSystem::read(HandleNumber handle, uint64_
   const SetAtEnd at_end(*ended);
   if (std::ranges::any_of(file->state().batches, &Batch::appends))
     CO_TRY_VOID(co_await writes_.drain(file->inode));
-  // Without its pages the kernel does not ask for the length first.
+  // With direct I/O the kernel does not refresh the file's length before a read.
   if (is_direct(file->mode) && !parts_.inodes.is_fresh(*file->inode))
     CO_TRY_VOID(co_await calls_.inspect(file->inode));
   if (offset >= limits::kFileBytesMax || length == 0) co_return std::vector<Buffer>();
@@ -198,7 +198,7 @@ Task<Outcome<std::vector<Buffer>>> FileSystem::read(HandleNumber handle, uint64_
   co_return bytes;
 }
 
-// The kernel does it only for writes through its pages, and the cluster only for a user's mount.
+// The kernel clears set-id bits only for buffered writes, and the cluster only for a user's mount.
 void FileSystem::clear_set_id_bits(const FileDescription& file) {
   if (file.uid == 0 || parts_.is_users()) return;
   const uint32_t mode = stat_of(*file.inode).mode;
@@ -207,7 +207,7 @@ void FileSystem::clear_set_id_bits(const FileDescription& file) {
 }
 
 Task<Outcome<>> FileSystem::write(HandleNumber handle, WritePlace place, Buffer bytes) {
-  // An error would reach no program, and would lose the pages of the mapping, too.
+  // Pages of a mapping report no earlier error: no program would see it, and they would be lost.
   CO_TRY(file, place.mapped ? writer_of_pages(handle) : writable(handle));
   if (bytes.empty()) co_return Outcome<>();
   if (fence_.stops(file->uid)) co_return refuse(EIO);
@@ -253,7 +253,7 @@ Task<Outcome<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
   co_return unless_error(file->has_lost_locks ? EIO : parts_.records.report_to_close(handle));
 }
 
-// The kernel sends it only between writes.
+// The kernel sends fsync only between writes, so the last append is complete.
 Task<Outcome<>> FileSystem::sync(HandleNumber handle) {
   CO_TRY(file, description(handle));
   WriteBack::end_append(*file->inode);
@@ -324,7 +324,7 @@ Task<Outcome<uint64_t>> FileSystem::copy_range(HandleNumber from, uint64_t from_
       .copied = {{.offset = from_offset}}};
   const auto copied = co_await writes_.commit_now(
       target->uid, target->inode, {.reshape = std::move(change), .source = source->inode});
-  // The rows of other groups do not fit one entry.
+  // If other groups' rows do not fit one log entry, let the kernel copy the bytes.
   if (!copied && copied.error().is(Code::kTooLarge)) co_return refuse(EXDEV);
   co_return copied;
 }

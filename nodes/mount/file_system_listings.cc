@@ -12,7 +12,7 @@ namespace dogfs::mount {
 namespace {
 
 constexpr uint64_t kDotEntries = 2;
-// Small, so that a program that looks at a few names gets them at once.
+// The first page is small, so that a program that looks at a few names gets them at once.
 constexpr uint32_t kFirstPageEntries = 256;
 
 // FNV-1a. It only has to tell the names of one page apart.
@@ -33,16 +33,16 @@ struct FileSystem::Listing {
 
   InodePointer directory;
   std::map<uint64_t, Page> pages;  // by the index of their first entry
-  uint64_t count = 0;              // of the entries of all pages
+  uint64_t count = 0;              // the number of entries in all pages
   std::string last;
   bool has_more = true;
 
-  uint64_t first = 0;                                       // of the page that is held
-  std::vector<std::optional<metadata::ListEntry>> entries;  // absent: removed since
+  uint64_t first = 0;  // the index of the first entry of the page in memory
+  std::vector<std::optional<metadata::ListEntry>> entries;  // nullopt: removed since it was listed
   Asked asked = {};
-  // The mount has made a change since, perhaps of a listed inode that it has forgotten by now.
+  // The attributes are outdated: the mount has made a change since, perhaps to a listed inode.
   bool has_only_names = false;
-  bool may_be_resumed = true;  // by the next listing, since no program has seen its end
+  bool may_be_resumed = true;  // the next listing may reuse it, as no program saw its end
 
   bool holds(uint64_t index) const { return index >= first && index - first < entries.size(); }
 };

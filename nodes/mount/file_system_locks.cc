@@ -74,7 +74,7 @@ Task<Attempt<>> FileSystem::unlock(HandleNumber handle, metadata::FileLock lock)
 Task<Outcome<>> FileSystem::lock(Caller caller, HandleNumber handle, metadata::FileLock lock,
                                  Event* interrupt) {
   lock.claim = {};
-  if (lock.last >= INT64_MAX) lock.last = UINT64_MAX;  // no offset lies beyond
+  if (lock.last >= INT64_MAX) lock.last = UINT64_MAX;  // no file offset exceeds INT64_MAX
   // An unlock also works through a descriptor that is of no other use, and then ends the fence.
   if (lock.type == metadata::LockType::kUnlocked) co_return co_await unlock(handle, lock);
   co_await page_fence_.purge(parts_.records.file_of(handle));

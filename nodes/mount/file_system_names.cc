@@ -74,7 +74,7 @@ Attempt<InodePointer> FileSystem::directory_to_change(NodeNumber node,
   return directory;
 }
 
-// A change whose outcome is unknown may have been done. A refusal may contradict kept answers.
+// A change whose outcome is unknown may have been done. A refusal may contradict cached lookups.
 Task<Attempt<metadata::InodeChanged>> FileSystem::change_names(uint32_t user,
                                                                std::vector<InodePointer> named,
                                                                ClusterCalls::Maker make) {
@@ -240,7 +240,7 @@ Task<Outcome<>> FileSystem::rename(Caller caller, NodeNumber directory, std::str
     note_unlinked(moved->replaced,
                   is_directory || !replaced->status || replaced->status->links <= 1);
   if (const InodePointer inode = parts_.inodes.find(moved->status.file.file)) {
-    // Another client may have moved it to the source, from a name that the kernel still has.
+    // Another client may have moved the inode to the source, from a name that the kernel still has.
     parts_.inodes.find_at(*inode, from, std::move(name));
     InodeTable::place(*inode, to, std::move(to_name));
     parts_.inodes.outdate(*inode);

@@ -34,7 +34,7 @@ Outcome<std::string> label_of(std::string_view name) {
 
 }  // namespace
 
-// However old the status is: the cluster drops a capability itself when the bytes arrive.
+// A stale status is safe here: the cluster itself drops a file capability when bytes are written.
 bool FileSystem::lacks_xattr(NodeNumber node, std::string_view name) const {
   if (!name.starts_with(kSecurityNamespace)) return false;
   name.remove_prefix(kSecurityNamespace.size());
@@ -119,7 +119,8 @@ Task<Attempt<>> FileSystem::set_acl(InodePointer inode, bool is_default, std::st
     co_return co_await change_inode(caller.uid, inode,
                                     {.attributes = {.protection = std::move(change)}});
 
-  // The kernel decides this for chmod. For ACLs libfuse 3.14 does not pass its decision on.
+  // The kernel decides whether chmod clears setgid, but for ACLs libfuse 3.14 does not pass that
+  // on.
   if ((shown.mode & 02000) != 0 && caller.uid != 0 && !parts_.is_users())
     change.clears_set_group_id =
         std::ranges::count(co_await owners_.groups_of(caller), shown.gid) == 0;
@@ -156,7 +157,7 @@ Task<Outcome<>> FileSystem::set_xattr(NodeNumber node, std::string name,
     change.label = {.name = std::move(label), .value = std::move(value)};
   }
   const auto done = co_await change_inode(caller.uid, inode, {.attributes = std::move(change)});
-  if (!done && done.error().is(Code::kTooLarge)) co_return refuse(ENOSPC);  // all of them together
+  if (!done && done.error().is(Code::kTooLarge)) co_return refuse(ENOSPC);  // total size of xattrs
   co_return done;
 }
 

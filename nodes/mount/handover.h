@@ -15,7 +15,7 @@
 
 namespace dogfs::mount {
 
-// Its stores are volatile, so that they reach the memory in the order of the code.
+// A fixed table of records. Its stores are volatile, so they reach memory in program order.
 template <class Record, uint32_t kSlots>
 class SlotTable {
  public:
@@ -30,7 +30,7 @@ class SlotTable {
     if (slot == used_) used_ = slot + 1;
     return slot;
   }
-  // A kill can leave some members old and others new.
+  // Not atomic: if the process is killed, the record may be partly updated.
   void set(uint32_t slot, const Record& record) {
     volatile std::byte* next = slots_[slot].bytes.data();
     for (const std::byte byte : std::bit_cast<Bytes>(record)) *next++ = byte;
@@ -68,7 +68,7 @@ struct HandleRecord {
   OpenMode mode;
   uint32_t uid = 0;
   uint64_t writer = 0;  // as in WriteInode
-  int error = 0;        // of lost writes, until fsync(2) on this handle has reported it
+  int error = 0;        // the errno of lost writes, until fsync(2) on this handle reports it
   bool is_encrypted = false;
   bool is_revoked = false;  // no later worker may serve it
 };
@@ -77,7 +77,7 @@ struct HandleRecord {
 struct UnsyncedRecord {
   InodeId file;
   bool is_dirty = false;
-  int error = 0;  // of lost writes, until fsync(2) on any handle has reported it
+  int error = 0;  // the errno of lost writes, until fsync(2) on any handle reports it
 };
 
 // The locks of one owner in one file.
@@ -85,8 +85,8 @@ struct LockRecord {
   metadata::FileHandle file;
   // Spans the ranges that the owner believes it holds; LockType::kUnlocked if there are none.
   metadata::FileLock span;
-  HandleNumber handle = 0;             // of the owner's latest request
-  std::array<uint32_t, 2> users = {};  // who sent that request, and who opened that handle
+  HandleNumber handle = 0;             // the handle of the owner's latest request
+  std::array<uint32_t, 2> users = {};  // the uids of that request's sender and the handle's opener
 };
 
 struct Handover {

@@ -15,7 +15,7 @@ std::string Inode::path_of(std::string_view child) const {
   return out.append(out == "/" ? "" : "/").append(child);
 }
 
-// Of a file that has lost its name, only the ticket shows which rights apply.
+// For a file that has lost its name, only the ticket shows which rights apply.
 metadata::InodeName Inode::full_name() const {
   metadata::InodeName out{file, parent ? parent->file.file : InodeId(), {path()}};
   if (!ticket.ticket.empty() && (removed || ticket.path == out.opening.path)) out.opening = ticket;
@@ -63,7 +63,7 @@ void InodeTable::forget(NodeNumber node, uint64_t lookups) {
   if (found->second->lookups == 0) held_.erase(found);
 }
 
-// After moves by others, the new parent may seem to lie below the inode.
+// After moves by others, the new parent may seem to be below the inode.
 void InodeTable::place(Inode& inode, const InodePointer& parent, std::string name) {
   for (const Inode* above = parent.get(); above != nullptr; above = above->parent.get()) {
     if (above != &inode) continue;

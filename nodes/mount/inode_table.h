@@ -1,5 +1,5 @@
 #pragma once
-// InodeTable: what a mount knows of the inodes that its kernel holds: where each lies, its last
+// InodeTable: what a mount knows of the inodes that its kernel holds: the path of each, its last
 // status, and whether the kernel's pages of it are outdated. Owned by the FileSystem; one thread.
 
 #include <array>
@@ -26,38 +26,37 @@ struct KernelView {
   WallTime modified;
   uint64_t length = 0;
   std::array<uint32_t, 3> rights = {};  // mode, owner and group
-  uint64_t foreign_changes = 0;         // of the Inode, when the kernel got these attributes
-  uint64_t sparing_replies = 0;         // so many more replies may withhold a new time
-  bool has_doubtful_pages = false;      // the next new time has to drop them
+  uint64_t foreign_changes = 0;     // Inode::foreign_changes when the kernel got these attributes
+  uint64_t sparing_replies = 0;     // how many more replies may withhold a new mtime
+  bool has_doubtful_pages = false;  // the pages may be stale; the next new mtime must drop them
   bool may_have_last_page = false;
 };
 
 struct Inode {
   metadata::FileHandle file;
-  // Where it was seen last. A directory that another client has moved has a path instead.
+  // The last known parent. A directory that another client has moved has `own_path` instead.
   std::shared_ptr<Inode> parent = nullptr;
   std::string name = {};
   std::string own_path = {};
-  metadata::Opening ticket = {};  // of a user's file
+  metadata::Opening ticket = {};  // proves to the cluster that a user has opened the file
   bool removed = false;
 
   std::optional<metadata::InodeStatus> status = {};
   Instant fresh_until = {};
-  uint64_t own_change = 0;  // the number of the mount's last change of it
+  uint64_t own_change = 0;  // the sequence number of this mount's last change to the inode
   std::optional<metadata::WriteLayout> layout = {};
   Instant layout_asked = {};
-  std::string target = {};                   // of a symbolic link
-  std::optional<WallTime> unsent_time = {};  // of a striped directory
+  std::string target = {};                   // the target, if the inode is a symbolic link
+  std::optional<WallTime> unsent_time = {};  // a striped directory's mtime, not yet sent
 
-  // Changes by others that the mount has seen, and of those the kernel's caches have.
+  // Counts the changes by other clients: those seen, and those that the kernel's caches reflect.
   uint64_t foreign_changes = 0;
   uint64_t invalidated_changes = 0;
-  // Until then the kernel may open it by a name, with a mode or with a length that others have
-  // changed.
+  // Until this time the kernel may open the file with a stale name, mode or length.
   Instant doubtful_until = {};
   KernelView in_kernel = {};
-  std::optional<Asked> last_open = {};  // for reading, that the cluster has allowed
-  Instant files_renewed = {};           // of a directory (caches/kept_opens.h)
+  std::optional<Asked> last_open = {};  // the last open for reading that the cluster allowed
+  Instant files_renewed = {};  // when a listing last refreshed its files (caches/kept_opens.h)
 
   uint64_t lock_changes = 0;  // as in PosixRow, after the mount's last change of a lock
   // How often other mounts may have used its locks, and how many of those uses the caches reflect.
@@ -89,7 +88,7 @@ class InodeTable {
   // ESTALE: the kernel does not hold that node.
   Attempt<InodePointer> held(NodeNumber node) const;
   NodeNumber number_of(const Inode& inode) const;
-  // Null if the mount knows nothing of it.
+  // Returns null if the mount does not know the inode.
   InodePointer find(InodeId id) const;
   // Makes the inode if it is new. It lives while it is held, open, or a parent.
   InodePointer get(metadata::FileHandle file);
@@ -98,7 +97,7 @@ class InodeTable {
   void hold(const InodePointer& inode);
   void forget(NodeNumber node, uint64_t lookups);
   static void place(Inode& inode, const InodePointer& parent, std::string name);
-  // The same for a name that the cluster has told of, which another client may have given.
+  // Like place(), for a name reported by the cluster, which another client may have set.
   void find_at(Inode& inode, const InodePointer& parent, std::string name);
   void note_foreign_change(Inode& inode);
 
@@ -106,18 +105,18 @@ class InodeTable {
   // Takes a status, unless it is older than what the mount knows. True: it was taken.
   bool accept(Inode& inode, metadata::InodeStatus status, Asked asked);
   void accept(Inode& inode, metadata::WriteLayout layout, Asked asked) const;
-  // The mount has changed the inode. Answers to earlier questions count no more.
+  // Records that this mount changed the inode, so that replies to earlier queries are ignored.
   void note_own_change(Inode& inode) { inode.own_change = ++own_changes_; }
-  // The same, if the mount does not know the new status.
+  // Like note_own_change(), when the mount does not know the new status.
   void outdate(Inode& inode);
   bool is_fresh(const Inode& inode) const { return fresh_for(inode) > Duration(); }
   // How long the kernel may keep the status.
   Duration fresh_for(const Inode& inode) const;
   Instant status_asked(const Inode& inode) const { return inode.fresh_until - cache_for_; }
-  // The answers to all questions so far must not be cached any longer.
+  // Invalidates the cached replies to all queries so far.
   void outdate_all() { cached_from_ = env_.now(); }
   bool may_cache(Instant asked) const { return asked >= cached_from_; }
-  // The answer may also serve the next system call of the program that has caused the question.
+  // Whether a reply is recent enough to also serve the program's next system call.
   bool is_recent(Instant asked) const;
 
   // --- For MountOptions::keep_for (caches/README.md) ---

@@ -1,5 +1,5 @@
 #pragma once
-// MemoryBudget: bytes that requests take and give back. A request that finds no room waits. One
+// MemoryBudget: bytes that requests take and give back. A request that does not fit waits. One
 // request always passes, however large it is. One thread.
 
 #include "core/env/event.h"

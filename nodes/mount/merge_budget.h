@@ -1,7 +1,7 @@
 #pragma once
 // MergeBudget: how many bytes a mount may write again to merge small pieces. Each committed range
 // earns a fixed number of bytes, so a write costs the same in a file of any size. Without it, all
-// parts of a large file would become crowded at about the same time, and stall its writer.
+// parts of a large file would become fragmented at about the same time, and stall its writer.
 
 #include <algorithm>
 #include <cstdint>
@@ -23,8 +23,8 @@ class MergeBudget {
     bytes_ = std::min(kSavedBytesMax, bytes_ + static_cast<int64_t>(ranges) * kBytesPerRange);
   }
 
-  // The crowded ranges to merge now, by offset. All have about equally many pieces, so the shortest
-  // go first. The last may leave a debt; then no range is too long to be merged.
+  // The fragmented ranges to merge now, by offset. All have about equally many pieces, so the
+  // shortest go first. The last may leave a debt; then no range is too long to be merged.
   std::vector<metadata::FileRange> spend(std::vector<metadata::FileRange> crowded) {
     std::ranges::sort(crowded, {}, [](const metadata::FileRange& range) {
       return std::pair(range.length, range.offset);

@@ -1,6 +1,7 @@
 #pragma once
 // What a mount keeps of a file while it is open: the changes that are not committed, where its
-// bytes lie, and its claim. Plain state, which WriteBack, FileReads and Claims work on. One thread.
+// bytes are stored, and its lease. Plain state, which WriteBack, FileReads and Claims work on. One
+// thread.
 
 #include <deque>
 #include <memory>
@@ -23,30 +24,30 @@ struct Batch {
 
   DirtyRanges bytes;
   bool appends = false;     // the offsets of the bytes count from the end of the file
-  uint64_t append_end = 0;  // where the file ends with them, unless others append, too
+  uint64_t append_end = 0;  // the file's length after this append, unless others append too
   // A change of bytes without new bytes: a truncation, a hole or a copy.
   std::optional<metadata::ContentChange> reshape;
-  InodePointer source;  // of a copy
+  InodePointer source;  // the source file, if the change is a copy
   metadata::AttributeChange attributes;
   std::optional<WallTime> changed;
   bool closes = false;
-  // Its caller waits for the outcome, so a failure loses nothing that was acknowledged.
+  // The batch's caller waits for the outcome, so a failure loses nothing that was acknowledged.
   bool is_awaited = false;
   std::set<uint32_t> users;  // who made the changes
-  bool is_fenced = false;    // one of them has lost a lock
+  bool is_fenced = false;    // one of `users` has lost a lock
   bool is_drained = false;   // a call such as fsync(2) has waited for it
 
   const Instant begun;
   size_t memory_bytes = 0;
   bool is_sealed = false;
   Instant unsealed_until = {};     // the kernel may yet send the rest of its last append
-  Instant waiting_since = kNever;  // for servers that are missing, or have not answered
+  Instant waiting_since = kNever;  // since when it waits for missing or unresponsive servers
   std::optional<Failure> failure;
   uint64_t copied = 0;
-  Event settled;  // it is committed, or has failed
-  Event done;     // and the merges that it has caused have ended
+  Event settled;  // set when the batch is committed or has failed
+  Event done;     // set when the merges that the batch caused have also ended
 
-  // Programs were told that these changes are made.
+  // Whether programs were already told that these changes succeeded.
   bool has_accepted_changes() const { return !is_awaited && changed.has_value(); }
 };
 using BatchPointer = std::shared_ptr<Batch>;
@@ -57,28 +58,28 @@ struct OpenState {
   const Instant opened;
   uint32_t handles = 0;
   uint32_t writing_handles = 0;
-  uint32_t mappable_handles = 0;  // they read and write, so a mapping may have dirty pages
+  uint32_t mappable_handles = 0;  // read-write handles, whose mappings may have dirty pages
 
   uint64_t writer;                   // as in WriteInode
   std::deque<BatchPointer> batches;  // not settled, in order; only the last may be unsealed
   BatchPointer last_sealed;
   bool is_committing = false;
-  bool has_written = false;  // since the last batch that closes
-  uint64_t losses = 0;       // of accepted changes
+  bool has_written = false;  // the file was written since the last batch with `closes`
+  uint64_t losses = 0;       // how often acknowledged changes were lost
   int last_error = 0;
-  uint64_t length_allowed = 0;  // by the quotas, when they were asked last
+  uint64_t length_allowed = 0;  // the length that the quotas allowed at the last check
   Instant quota_asked = {};
 
-  std::shared_ptr<nodes::FilePlaces> places;  // null: to be asked for
+  std::shared_ptr<nodes::FilePlaces> places;  // block locations; null until fetched
   std::shared_ptr<Event> last_read;           // is set when the latest read has ended
   uint64_t length_shown_max = UINT64_MAX;     // while the kernel's last page lacks an append
 
-  InodeId claim;  // 0: none
+  InodeId claim;  // the id of the file's lease; 0: none
   Instant claim_confirmed = {};
   bool is_claiming = false;
   bool is_gone = false;
   Event claim_changed;
-  // Claims that have ended or are in doubt, until their locks are regained or lost.
+  // Leases that have ended or may have, until their locks are regained or lost.
   std::vector<metadata::FileHandle> former_claims;
   bool is_sending_lock = false;        // changes of its locks go to the cluster one at a time
   std::shared_ptr<Event> last_unlock;  // is set when all unlocks so far have ended

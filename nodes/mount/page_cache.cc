@@ -9,13 +9,13 @@
 namespace dogfs::mount {
 namespace {
 
-// While the kernel lacks the time, each read(2) costs a request. That ends when the requests since
-// the last write have cost about as much as reading the file again.
+// While the kernel lacks the new mtime, each read(2) costs a request. That ends when the requests
+// since the last write have cost about as much as reading the file again.
 constexpr uint64_t kBytesPerSparingReply = 2 * limits::kKiB;
 
 std::array<uint32_t, 3> rights_in(const Stat& stat) { return {stat.mode, stat.uid, stat.gid}; }
 
-// True: the reply must not give the kernel this time.
+// Whether the reply must hide the new mtime from the kernel.
 bool withholds_time(Inode& inode, const Stat& stat) {
   KernelView& view = inode.in_kernel;
   if (view.sparing_replies == 0 || inode.lookups == 0 || stat.modified == view.modified ||

@@ -1,6 +1,6 @@
 #pragma once
-// PageCache: keeps the kernel's pages of a file true, and keeps them over the mount's own writes
-// (README.md). Owned by the FileSystem; one thread; any number of calls at a time.
+// PageCache: keeps the kernel's pages of a file coherent, and preserves them across the mount's own
+// writes (README.md). Owned by the FileSystem; one thread; any number of calls at a time.
 
 #include <cstdint>
 
@@ -21,16 +21,16 @@ class PageCache {
   // The reply to a change of attributes, whose time the kernel takes without dropping pages.
   static Stat after_change(Inode& inode, Stat stat);
 
-  // Another client has written to an open file, and the kernel still has the old pages.
+  // Whether another client has written to an open file, and the kernel still has the old pages.
   static bool hides_change(const Inode& inode);
-  // Call it before the kernel gets the attributes.
+  // Makes the kernel drop pages that hide another client's write. Call before sending attributes.
   Task<> uncover_change(InodePointer inode);
 
-  // After a change that the kernel has also made in its pages.
+  // Call after a change that the kernel has also made in its pages.
   static void keep_pages(Inode& inode, uint64_t length);
   // For any other change: the kernel drops its pages before its next read.
   static void give_up_pages(Inode& inode);
-  // After an append that has bypassed the pages, and before the reply to it.
+  // Call after an append that has bypassed the pages, and before the reply to it.
   Task<> drop_last_page(InodePointer inode, uint64_t old_length);
 
  private:

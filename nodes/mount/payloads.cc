@@ -57,7 +57,7 @@ Task<Attempt<StoredPayload>> Payloads::store(InodePointer inode, std::vector<Buf
   BuffersSource source(std::move(bytes));
   const nodes::StoreOptions options{.pack = !inode->layout->dedup, .size = length};
   nodes::StagedBytes staged(parts_.puts, source, options);
-  if (first != Way::kUpload)  // memory cannot fail to be read
+  if (first != Way::kUpload)  // reading from memory cannot fail
     std::ignore = co_await staged.read_if_small(first == Way::kInline ? length : 0);
   co_await staged.choose_way(key);
   StoredPayload out{.way = staged.way()};

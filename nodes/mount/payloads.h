@@ -1,5 +1,5 @@
 #pragma once
-// Payloads: stores the bytes of one write where nobody sees them yet: in the entry, in a pack or as
+// Payloads: stores the bytes of one write before they are committed: in the entry, in a pack or as
 // an upload. Each payload of an encrypted file is a segment with a fresh seed. Owned by the
 // WriteBack; one thread; any number of calls at a time.
 
@@ -16,16 +16,16 @@ using nodes::Way;
 
 struct StoredPayload {
   Way way = Way::kInline;
-  metadata::ContentChange change = {};  // without ranges
+  metadata::ContentChange change = {};  // its ranges are not filled in
   std::optional<metadata::KeyReference> key = {};
-  std::unique_ptr<nodes::Lease> lease = nullptr;  // hand it over once the entry may have it
+  std::unique_ptr<nodes::Lease> lease = nullptr;  // hand_over() once the entry may have committed
 };
 
 class Payloads {
  public:
   Payloads(MountParts& parts, ClusterCalls& calls) : parts_(parts), calls_(calls) {}
 
-  // In the first way from `first` on that suits the bytes.
+  // Stores the bytes by the first suitable method, starting with `first`.
   Task<Attempt<StoredPayload>> store(InodePointer inode, std::vector<Buffer> bytes, Way first);
   // Files up to this length have their bytes in the metadata.
   Task<Attempt<uint32_t>> inline_bytes();

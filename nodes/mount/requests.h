@@ -31,8 +31,8 @@ using HandleNumber = uint64_t;
 struct Caller {
   uint32_t uid = 0;
   uint32_t gid = 0;
-  uint32_t thread = 0;  // 0: it runs outside the mount's namespace of process ids
-  uint32_t umask = 0;   // of a request that makes an inode
+  uint32_t thread = 0;  // 0 if the caller is outside the mount's pid namespace
+  uint32_t umask = 0;   // set for requests that create an inode
 };
 
 struct Stat {
@@ -49,10 +49,10 @@ struct Stat {
   WallTime accessed;
   WallTime modified;
   WallTime changed;
-  Duration valid_for{};  // the kernel may keep it so long
+  Duration valid_for{};  // how long the kernel may cache these attributes
 };
 
-// A name. The kernel holds the node until it calls forget().
+// The result of a name lookup. The kernel holds the node until it calls forget().
 struct Entry {
   NodeNumber node = 0;
   Stat stat;
@@ -70,27 +70,27 @@ struct NewInode {
   metadata::FileType type = metadata::FileType::kRegular;
   uint32_t mode = 0;  // before the umask
   uint64_t device = 0;
-  std::string target = {};  // of a symbolic link
+  std::string target = {};  // the target of a symbolic link
 };
 
 struct OpenMode {
   bool reads = false;
   bool writes = false;
   bool appends = false;
-  bool exclusive = false;  // these two only for create()
+  bool exclusive = false;  // like `truncates`, used only by create()
   bool truncates = false;
 };
 
 struct Opened {
   HandleNumber handle = 0;
-  bool direct = false;  // the kernel must not use its pages; if it does, it keeps those it has
+  bool direct = false;  // true: bypass the page cache; false: keep the cached pages
 };
 
 // How the kernel sends the bytes of a write.
 struct WritePlace {
-  uint64_t offset = 0;   // of an append: where the kernel believes the file to end
-  bool appends = false;  // they go to the end that the file has when they are committed
-  bool mapped = false;   // they are dirty pages of a shared mapping
+  uint64_t offset = 0;   // for an append, where the kernel believes the file ends
+  bool appends = false;  // the bytes go to the file's end as of their commit
+  bool mapped = false;   // the bytes are dirty pages of a shared mapping
 };
 
 struct Created {
@@ -134,12 +134,12 @@ class KernelCaches {
   virtual bool maps_direct_files() const = 0;
 };
 
-// The users and groups of the machine. Nothing: it has no such account.
+// Looks up the machine's users and groups. A lookup returns nothing for an unknown account.
 class Accounts {
  public:
   enum class Kind : uint8_t { kUser, kGroup };
   virtual ~Accounts() = default;
-  // An errno: the name service has failed.
+  // Returns an errno if the name service has failed.
   virtual Task<Outcome<std::optional<std::string>>> name_of(Kind kind, uint32_t id) = 0;
   virtual Task<Outcome<std::optional<uint32_t>>> id_of(Kind kind, std::string name) = 0;
   // The supplementary groups of a caller; none if the thread is unknown.
@@ -148,39 +148,39 @@ class Accounts {
 
 struct Handover;
 
-// The limit of a wait that has no limit.
+// A timeout that stands for waiting forever.
 inline constexpr Duration kEndlessWait = std::chrono::hours(24 * 365);
 
 struct MountOptions {
   std::string path = "/";   // the directory of the cluster
-  InodeId directory = {};   // if set, that directory is mounted, wherever it lies by now
-  bool takes_over = false;  // from a mount that has crashed below the same kernel
+  InodeId directory = {};   // if set, this directory is mounted, whatever its path is now
+  bool takes_over = false;  // replaces a crashed worker of the same kernel mount
   // Who mounts. Inodes without an owner show these ids, and so do those of the mount's own user.
   uint32_t uid = 0;
   uint32_t gid = 0;
-  // All users of the machine use it, and its kernel checks modes. The client must name an asker
-  // with Asker::root.
+  // All users of the machine use the mount, and its kernel checks modes. The client must name a
+  // caller with Asker::root.
   bool shared = false;
   bool numeric_ids = false;  // stores "#1000" also for an id that has an account
   bool read_only = false;
   bool trash = true;                         // false: removals bypass the trash
   size_t memory_bytes = 512 * limits::kMiB;  // see tune_client()
-  Duration cache_for = 1s;                   // names and attributes
-  Duration keep_for = {};                    // of --cache: 0, or at least cache_for
-  Duration commit_after = 1s;                // written bytes wait so long for more
+  Duration cache_for = 1s;                   // how long names and attributes are cached
+  Duration keep_for = {};                    // the value of --cache: 0, or at least cache_for
+  Duration commit_after = 1s;                // how long written bytes are buffered before a commit
   Duration renew_every = limits::kClaimRenewalEvery;
   // The limit for one operation of the cluster. A request that takes several may take longer.
   Duration timeout = waits::kMountTimeout;
   bool hard = false;             // requests wait for the cluster, and ignore the timeout
   Handover* handover = nullptr;  // outlives the mount; null: no mount will take over
-  // For the list of mounts.
+  // Shown in the cluster's list of mounts.
   std::string host = {};
   std::string mount_point = {};
 
   Duration wait_limit() const { return hard ? kEndlessWait : timeout; }
 };
 
-// Since the mount began, except the last three.
+// Counters since the mount began. The last three are current values instead.
 struct MountCounts {
   uint64_t queries = 0;
   uint64_t entries = 0;  // log entries, without those of uploads

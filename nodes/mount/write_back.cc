@@ -13,7 +13,7 @@ constexpr size_t kBatchesPerFile = 3;
 // So many pages of 4 KiB fit one record of a pack, also when they are encrypted.
 constexpr size_t kRangesPerBatch = 240;
 static_assert(kRangesPerBatch <= limits::kRangesPerWrite);
-constexpr size_t kBytesPerWrite = 160;  // of memory, beside the bytes
+constexpr size_t kBytesPerWrite = 160;  // the memory overhead of each buffered write
 constexpr Duration kAppendContinuesWithin = 250ms;
 constexpr Duration kAppendPollEvery = 1ms;
 constexpr Duration kStallPollEvery = 250ms;
@@ -60,7 +60,7 @@ metadata::InodeStatus WriteBack::shown_status(const Inode& inode) {
   return out;
 }
 
-// The entry decides. This only lets write(2) fail instead of a later call.
+// The log entry enforces the quota. This check only lets write(2) fail instead of a later call.
 Task<Attempt<>> WriteBack::check_quota(InodePointer inode, uint64_t length) {
   const std::shared_ptr<OpenState> state = inode->open;
   if (!inode->layout || !inode->layout->has_quota || length <= inode->status->length)

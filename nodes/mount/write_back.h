@@ -18,7 +18,7 @@ class WriteBack {
   WriteBack(MountParts& parts, ClusterCalls& calls, Claims& claims, Fence& fence, FileReads& reads,
             size_t memory_bytes);
 
-  // Takes the bytes, when there is room for them. Without an offset they go to the end of the file.
+  // Buffers the bytes once memory is free. Without an offset they go to the end of the file.
   // EDQUOT: they would exceed a quota. An append that `may_continue` is committed together with the
   // next append, if that comes soon.
   Task<Attempt<>> write(Users users, InodePointer inode, std::optional<uint64_t> offset,
@@ -26,10 +26,10 @@ class WriteBack {
   // Adds attributes to the next commit of an open file.
   void defer(uint32_t user, const InodePointer& inode, const metadata::AttributeChange& change);
 
-  // A change that is committed at once, behind all earlier changes. Gives the bytes of a copy.
+  // A change that is committed at once, after all earlier changes. A copy returns its byte count.
   struct Immediate {
     std::optional<metadata::ContentChange> reshape = {};
-    InodePointer source = nullptr;  // of a copy, which gets the source's name when it is sent
+    InodePointer source = nullptr;  // a copy's source, whose name is resolved at sending
     metadata::AttributeChange attributes = {};
   };
   Task<Attempt<uint64_t>> commit_now(uint32_t user, InodePointer inode, Immediate change);
@@ -37,11 +37,11 @@ class WriteBack {
   // Ends when all earlier changes are committed or lost. kUnavailable: the cluster was missing for
   // the mount's timeout, and the changes go on waiting.
   Task<Attempt<>> drain(InodePointer inode);
-  // The last descriptor that writes is closed, which ends a version.
+  // Call when the last writable descriptor is closed, which ends a version of the file.
   void close(const InodePointer& inode);
   // No more bytes of the file's last append will come.
   static void end_append(Inode& inode);
-  // Fails the batches that are not on their way, in all files that these users have changed.
+  // Fails the batches that are not yet sent, in all files that these users have changed.
   void fail_changes_of(const Users& users);
 
   // The status with the changes that are not committed.

@@ -12,7 +12,7 @@ namespace {
 
 using metadata::Obstacle;
 
-// Each further attempt stores the bytes in a later way, or with a key.
+// Each retry falls back to the next storage method, or adds an encryption key.
 constexpr int kPayloadAttemptsMax = 6;
 // A smaller batch fills about as quickly as its upload starts.
 constexpr size_t kReserveBatchBytesMin = 16 * limits::kMiB;
@@ -144,7 +144,7 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     const Obstacle obstacle = done ? done->obstacle : Obstacle::kNone;
     if (stored.lease && (done ? obstacle == Obstacle::kNone : done.error().is(Code::kUnknown)))
       stored.lease->hand_over();
-    // A receipt may be older than the key that signed it.
+    // A pack's receipt may be refused because the key that signed it has been replaced.
     const bool leaves_pack = !done && done.error().is(Code::kDenied) && stored.way == Way::kPack;
     // The lease of an upload may have ended while the entry waited.
     const bool lost_upload =
@@ -209,7 +209,7 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::send(InodePointer inode, BatchP
   co_return done;
 }
 
-// A merge that fails has changed nothing, and the next write there brings it back.
+// A merge that fails has changed nothing, and the next write there triggers it again.
 Task<> WriteBack::merge(InodePointer inode, std::vector<metadata::FileRange> crowded) {
   for (auto next = crowded.begin(); next != crowded.end();) {
     std::vector<metadata::FileRange> ranges;

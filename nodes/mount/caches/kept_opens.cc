@@ -8,7 +8,7 @@
 namespace dogfs::mount {
 namespace {
 
-// A removed file lingers for six renewals, and an open file is claimed within two.
+// A removed file is kept for six lease renewals, and an open file gets its lease within two.
 constexpr int kRenewalsUnconfirmed = 2;
 constexpr uint32_t kRenewedSiblingsMax = 256;
 
@@ -20,7 +20,7 @@ bool keeps_last_open(const MountParts& parts, const Inode& inode) {
          (!inode.open || inode.open->batches.empty());
 }
 
-// After a failure each open asks for its own file.
+// Refreshes a directory's files by one listing. If that fails, each open queries its own file.
 Task<> renew_files_in(MountParts& parts, ClusterCalls& calls, InodePointer directory) {
   const Asked asked = parts.inodes.now();
   directory->files_renewed = asked.when;

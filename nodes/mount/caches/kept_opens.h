@@ -6,7 +6,7 @@
 
 namespace dogfs::mount {
 
-// It may renew the status of the file and of its siblings, by one listing.
+// May refresh the status of the file and of its siblings, by one listing.
 Task<bool> may_reopen(MountParts& parts, ClusterCalls& calls, InodePointer inode);
 
 }  // namespace dogfs::mount

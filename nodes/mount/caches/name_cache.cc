@@ -5,7 +5,7 @@
 namespace dogfs::mount {
 namespace {
 
-// A name with its inode takes about a tenth of this.
+// The cache holds one name per this much mount memory. A name and its inode take about a tenth.
 constexpr size_t kBudgetBytesPerName = 16 * limits::kKiB;
 
 }  // namespace
@@ -38,7 +38,7 @@ std::optional<NameCache::Answer> NameCache::find_page(const Inode& directory,
   return find(directory, Kind::kPage, after);
 }
 
-// A page that the answer contradicts is outdated.
+// Also drops a cached listing page that the answer contradicts.
 void NameCache::keep_name(const InodePointer& directory, const std::string& name,
                           const Answer& answer) {
   keep(directory, Kind::kName, name, answer);

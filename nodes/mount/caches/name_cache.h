@@ -19,7 +19,7 @@ class NameCache {
  public:
   struct Answer {
     Asked asked;
-    InodePointer inode = nullptr;  // of a name; null: the name is missing
+    InodePointer inode = nullptr;  // the result of a lookup; null if the name does not exist
     metadata::Listing page = {};
   };
 
@@ -28,7 +28,7 @@ class NameCache {
   // Names are in their stored form.
   std::optional<Answer> find_name(const Inode& directory, const std::string& name) const;
   void keep_name(const InodePointer& directory, const std::string& name, const Answer& answer);
-  // Of the page that follows the name `after`.
+  // Returns the cached listing page that follows the name `after`.
   std::optional<Answer> find_page(const Inode& directory, const std::string& after) const;
   void keep_page(const InodePointer& directory, const std::string& after, const Answer& answer);
 
@@ -49,7 +49,7 @@ class NameCache {
 
   const InodeTable& inodes_;
   const size_t names_max_;
-  size_t names_ = 0;  // those in pages included
+  size_t names_ = 0;  // the number of cached names, including those in pages
   std::list<Kept> oldest_first_;
   std::map<Key, Place> places_;
 };

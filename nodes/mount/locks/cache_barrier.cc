@@ -9,7 +9,7 @@
 namespace dogfs::mount {
 namespace {
 
-// The kernel counts in ticks, from when the caller wakes up.
+// Slack for the kernel's cache expiry, which counts in ticks from when the caller wakes up.
 constexpr Duration kKernelCacheSlack = 100ms;
 // Older names are left to expire, which takes about as long as asking for them.
 constexpr size_t kCheckedNamesMax = 2048;

@@ -21,7 +21,7 @@ class CacheBarrier {
   // Each entry for the kernel passes through here. Names are in their stored form. An entry that
   // was `asked` for before the latest barrier is valid for no time.
   Entry lend(NodeNumber directory, std::string name, Entry entry, Instant asked);
-  // The kernel gets the node's attributes.
+  // Records that the kernel has been given the node's attributes.
   void note_stat(NodeNumber node) { note_name(node, "", node); }
   // The kernel makes these changes in its own cache.
   void note_removal(NodeNumber directory, std::string name) {

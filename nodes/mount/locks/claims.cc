@@ -8,7 +8,7 @@
 namespace dogfs::mount {
 namespace {
 
-// A claim lasts for six renewals.
+// A lease expires after six renewal intervals.
 constexpr int kRenewalsOverdue = 4;
 
 metadata::FileHandle claim_of(const Inode& inode) { return {inode.file.home, inode.open->claim}; }
@@ -33,7 +33,7 @@ void Claims::close_if_idle(const InodePointer& inode) {
   open_.erase(InodeId(inode->file.file));
 }
 
-// A claim that is not released expires.
+// Best effort: a lease that is not released expires.
 Task<> Claims::release(metadata::FileHandle claim) {
   ++parts_.counts.entries;
   nodes::Lease lease(parts_.puts.leases(), claim, metadata::kClaimEpoch);
@@ -57,7 +57,7 @@ Task<Attempt<>> Claims::claim(InodePointer inode) {
   if (state->claim || inode->open != state) co_return Attempt<>();
   state->is_claiming = true;
   const Instant asked = parts_.env.now();
-  // A claim changes no byte, so an outcome that is unknown only leaves a claim that expires.
+  // Taking a lease changes no byte, so an unknown outcome at worst leaves a lease that expires.
   const auto made = co_await send(
       {inode}, [&]() -> metadata::Operation { return metadata::ClaimFile{inode->full_name()}; });
   state->is_claiming = false;
@@ -94,7 +94,7 @@ bool Claims::is_overdue(const OpenState& state) const {
   return parts_.env.now() - state.claim_confirmed >= kRenewalsOverdue * parts_.options.renew_every;
 }
 
-// The claims before the one that an answer names are renewed. The rest are sent again.
+// If a reply names a lost lease, the leases before it are renewed. The rest are sent again.
 Task<Attempt<>> Claims::renew(Held held) {
   while (!held.empty()) {
     metadata::RenewClaims renewal;

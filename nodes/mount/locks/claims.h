@@ -1,5 +1,5 @@
 #pragma once
-// Claims: keeps a claim on each file that has locks, or has been open for a while, and renews them
+// Claims: keeps a lease on each file that has locks, or has been open for a while, and renews them
 // by one entry for each group (core/namespace/rules/posix/README.md). A file that is opened and
 // closed at once costs no entry. Owned by the FileSystem, which runs run(); one thread.
 
@@ -22,20 +22,20 @@ class Claims {
 
   // Gives the inode an OpenState if it has none.
   OpenState& open(const InodePointer& inode);
-  // Drops the OpenState and its claim, if it has neither handles nor changes.
+  // Drops the OpenState and its lease, if it has neither handles nor changes.
   void close_if_idle(const InodePointer& inode);
   const std::map<InodeId, InodePointer>& open_files() const { return open_; }
 
   Task<Attempt<>> claim(InodePointer inode);
-  // The claim has ended, or a request under it has an unknown outcome. In the background, its locks
-  // are regained under a new claim, or are lost.
+  // Call when the lease has ended, or a request under it has an unknown outcome. In the background,
+  // its locks are regained under a new lease, or are lost.
   void replace(const InodePointer& inode, InodeId claim);
   // Ends when the file has no locks left to regain. kUnavailable at the deadline.
   Task<Attempt<>> await_replaced(InodePointer inode, Instant deadline);
   bool can_regain() const;
-  // The claim has not been renewed for so long that it may end at any moment.
+  // Whether the file's lease has gone unrenewed for so long that it may expire at any moment.
   bool is_overdue(const OpenState& state) const;
-  using Held = std::map<metadata::FileHandle, InodePointer>;  // by claim
+  using Held = std::map<metadata::FileHandle, InodePointer>;  // keyed by lease
   Task<Attempt<>> renew(Held held);
 
   // As ClusterCalls::change(), and notices an eviction.
@@ -44,7 +44,7 @@ class Claims {
   void note_eviction();
 
   Task<> run();
-  // Ends all claims, as far as the cluster answers.
+  // Releases all leases, as far as the cluster answers.
   Task<> release_all();
 
  private:
@@ -52,7 +52,7 @@ class Claims {
   Task<> release(metadata::FileHandle claim);
   Task<> renew_group(GroupId group, Held held);
 
-  // In claims_regaining.cc. False: try again.
+  // Defined in claims_regaining.cc. The try_ functions return false if they must be repeated.
   Task<> regain(InodePointer inode);
   Task<bool> try_regain(InodePointer inode);
   Task<bool> try_regain_for(InodePointer inode, HolderPointer holder, InodeId claim);

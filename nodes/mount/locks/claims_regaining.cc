@@ -1,4 +1,4 @@
-// Claims: moving the locks of a claim that has ended to a new claim.
+// Claims: moving the locks of an ended lease to a new lease.
 
 #include <algorithm>
 #include <utility>
@@ -18,7 +18,7 @@ void Claims::replace(const InodePointer& inode, InodeId claim) {
   OpenState& state = *inode->open;
   ++parts_.counts.lost_claims;
   if (state.former_claims.empty()) parts_.spawn(regain(inode));
-  // The oldest claims have had their locks moved, unless every attempt since has failed.
+  // The oldest leases have had their locks moved, unless every attempt since has failed.
   if (state.former_claims.size() == metadata::kFormerClaimsMax)
     state.former_claims.erase(state.former_claims.begin());
   state.former_claims.push_back({inode->file.home, std::exchange(state.claim, {})});
@@ -33,7 +33,7 @@ Task<Attempt<>> Claims::await_replaced(InodePointer inode, Instant deadline) {
   co_return Attempt<>();
 }
 
-// The former claims end before any lock is released, so that late requests under them are refused.
+// The former leases end before any lock is released, so that late requests under them are refused.
 Task<> Claims::regain(InodePointer inode) {
   const std::shared_ptr<OpenState> state = inode->open;
   while (state->is_sending_lock) co_await state->claim_changed.wait();

@@ -9,7 +9,7 @@
 namespace dogfs::mount {
 namespace {
 
-// A change that was cancelled, or has an unknown outcome, may still arrive. New claims keep it from
+// A change that was cancelled, or has an unknown outcome, may still arrive. New leases keep it from
 // being applied after its locks are released.
 struct GuardsInDoubt {
   Claims& claims;
@@ -84,7 +84,7 @@ Task<Attempt<metadata::InodeChanged>> Fence::change(Users users, std::vector<Ino
     auto done = co_await claims_.send(named, guarded, persists);
     if (done || !done.error().is(Code::kUnknown)) doubt.held.clear();
     if (!done || done->obstacle != metadata::Obstacle::kClaimLost) co_return done;
-    // An answer that names no guard means the claim of the written file.
+    // A refusal that names no lease refers to the lease of the written file.
     for (const auto& [claim, inode] : held)
       if (done->claim.file ? claim == done->claim : inode == named.front())
         claims_.replace(inode, claim.file);

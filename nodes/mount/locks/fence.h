@@ -14,7 +14,7 @@ class Fence {
   Fence(MountParts& parts, Claims& claims, const LockTable& table)
       : parts_(parts), claims_(claims), table_(table) {}
 
-  // A program of this user believes in a lock that is lost, or the mount is evicted.
+  // Whether the user is fenced: one of its programs relies on a lost lock, or the mount is evicted.
   bool stops(uint32_t user) const { return table_.is_fenced(user); }
   // As ClusterCalls::change(). It waits for locks that are being regained. Obstacle::kClaimLost, as
   // a failure: a user is fenced, and nothing has changed.
@@ -22,8 +22,8 @@ class Fence {
                                                ClusterCalls::Maker make, bool persists = false);
 
  private:
-  // The claims of the users' locks. None is being replaced, and those that no entry names are
-  // fresh.
+  // The leases behind the users' locks. None is being replaced, and those that the log entry does
+  // not check were renewed recently.
   Task<Attempt<Claims::Held>> confirmed_claims(Users users, Instant deadline);
   size_t guards_max() const;
   void add_guards(const Claims::Held& held, metadata::Operation& operation) const;

@@ -17,12 +17,11 @@ using metadata::FileLock;
 using metadata::LockType;
 
 constexpr Backoff kLockPolls{2ms, 100ms};
-constexpr uint64_t kLockFileBytesMax = 1024;  // room for a process id and a host name
+constexpr uint64_t kLockFileBytesMax = 1024;  // enough for a process id and a host name
 
 }  // namespace
 
-// Afterwards the file has a claim that holds all its locks, and no other change of them is in
-// flight.
+// Waits until the file has a lease with all its locks, and no other lock change is in flight.
 Task<Attempt<>> FileLocks::await_turn(InodePointer inode, Instant deadline) {
   for (OpenState& state = *inode->open;;) {
     if (state.is_sending_lock || !state.former_claims.empty()) {
@@ -38,7 +37,7 @@ Task<Attempt<>> FileLocks::await_turn(InodePointer inode, Instant deadline) {
 void FileLocks::take_answer(const Request& request, metadata::InodeChanged answer, Asked asked) {
   Inode& inode = *request.inode;
   request.holder->granted = metadata::with_lock(request.holder->granted, request.lock);
-  // An older cluster counts nothing, so there every lock seems to come from another mount.
+  // An older cluster counts no lock changes, so every lock seems to come from another mount.
   if (std::exchange(inode.lock_changes, answer.copied) + 1 != answer.copied)
     ++inode.foreign_lock_uses;
   // A file's very first lock has no earlier holder, unless the file replaces a locked file. That
@@ -74,7 +73,7 @@ Task<Attempt<>> FileLocks::send(Request request) {
       take_answer(request, *std::move(done), asked);
       co_return Attempt<>();
     }
-    // The next claim gets only the locks that the table has, whatever became of this request.
+    // The next lease gets only the locks that the table has, whatever became of this request.
     const bool must_end = unlocks && !done && !done.error().is(Obstacle::kTooManyLocks);
     if (must_end) holder->granted = metadata::with_lock(holder->granted, lock);
     if (done || must_end || done.error().is(Code::kUnknown))

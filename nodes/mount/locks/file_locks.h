@@ -1,8 +1,8 @@
 #pragma once
 // FileLocks: flock(2) and the byte ranges of fcntl(2), across mounts. The cluster keeps the locks,
-// under the file's claim. A lock is released only after the changes that it guards are committed,
+// under the file's lease. A lock is released only after the changes that it guards are committed,
 // and is granted only after the caches show the changes of its earlier holders. Owned by the
-// FileSystem; one thread. The locks that it takes name no claim.
+// FileSystem; one thread. The locks that it takes name no lease.
 
 #include <map>
 #include <memory>
@@ -36,7 +36,7 @@ class FileLocks {
   // The unlock goes on in the background, however long the cluster is away. EIO: the lock was lost
   // before, or the cluster has not answered within the mount's timeout.
   Task<Attempt<>> unlock(Request request);
-  // The first lock in the way; its process is 0 if another mount has it.
+  // Returns the first conflicting lock. Its process id is 0 if another mount holds it.
   Task<Attempt<std::optional<metadata::FileLock>>> test(InodePointer inode,
                                                         metadata::FileLock lock);
 
@@ -66,7 +66,7 @@ class FileLocks {
   LockTable& table_;
   WriteBack& writes_;
   CacheBarrier& barrier_;
-  std::multimap<uint64_t, Request> waiting_;  // by owner
+  std::multimap<uint64_t, Request> waiting_;  // the blocked lock requests, by lock owner
 };
 
 }  // namespace dogfs::mount

@@ -16,15 +16,15 @@ namespace dogfs::mount {
 
 using Users = std::set<uint32_t>;
 
-// One owner of locks in one file. Its ranges name no claim.
+// One owner of locks in one file. Its ranges name no lease.
 struct LockHolder {
   LockRecord record;
   uint32_t slot = 0;
   Instant since = {};
-  std::vector<metadata::FileLock> believed = {};  // by the program
-  std::vector<metadata::FileLock> granted = {};   // by the cluster; an unlock arrives there later
-  bool is_lost = false;                           // until the program has unlocked all ranges
-  uint32_t requests = 0;                          // in progress
+  std::vector<metadata::FileLock> believed = {};  // the locks that the program thinks it holds
+  std::vector<metadata::FileLock> granted = {};   // the locks in the cluster, where unlocks lag
+  bool is_lost = false;   // stays set until the program has unlocked all ranges
+  uint32_t requests = 0;  // lock requests in progress
 
   Users users() const { return {record.users.begin(), record.users.end()}; }
   bool is_of(const Users& users) const {
@@ -46,15 +46,15 @@ class LockTable {
   std::set<InodeId> locked_files(const Users& users) const;
   // Call it after each change of a holder. It drops a holder without locks and requests.
   void save(const HolderPointer& holder);
-  // The program takes this lock, or this unlock, for done.
+  // Records that the program now regards this lock or unlock as done.
   void believe(const HolderPointer& holder, const metadata::FileLock& lock);
 
   void lose(const HolderPointer& holder);
   bool is_fenced(uint32_t user) const;
-  // Rises with each loss of these users, so it also shows a fence that has ended meanwhile.
+  // Counts the locks that these users have lost, so it also reveals a fence that has since ended.
   uint64_t losses(const Users& users) const;
 
-  // The claims under which the crashed worker had locks.
+  // The leases under which the crashed worker had locks.
   const std::set<metadata::FileHandle>& inherited_claims() const { return inherited_claims_; }
 
  private:

@@ -14,7 +14,7 @@ class PageFence {
  public:
   PageFence(MountParts& parts, const LockTable& table) : parts_(parts), table_(table) {}
 
-  // The file's dirty pages may hold stores of a fenced user.
+  // Whether the file's dirty pages may hold stores of a fenced user.
   bool stops(InodeId file) const;
   // Call it before each unlock, and purge() afterwards.
   void note_unlock(const LockHolder& holder);

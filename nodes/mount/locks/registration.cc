@@ -29,7 +29,7 @@ Task<Result<void>> Registration::announce() {
   co_return Result<void>();
 }
 
-// Its holders are fenced, so other mounts need not wait. If this fails, the claim expires.
+// The crashed worker's lock holders are fenced, so others need not wait for its lease to expire.
 Task<> Registration::revoke(metadata::FileHandle claim) {
   std::ignore = co_await parts_.puts.session.execute(metadata::RevokeClaim{claim});
 }

@@ -12,7 +12,7 @@ class Registration {
       : parts_(parts), claims_(claims), table_(table) {}
 
   Task<> run();
-  // Leaves the list, as far as the cluster answers.
+  // Removes the mount from the cluster's list, if the cluster answers.
   Task<> end();
 
  private:

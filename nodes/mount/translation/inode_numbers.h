@@ -20,7 +20,7 @@ class InodeNumbers {
   uint64_t of(InodeId id) const;
 
  private:
-  mutable std::map<uint64_t, uint64_t> ranges_;  // to the upper bits
+  mutable std::map<uint64_t, uint64_t> ranges_;  // maps a range to the id's upper 48 bits
 };
 
 }  // namespace dogfs::mount

@@ -15,7 +15,7 @@ class MountClock {
  public:
   explicit MountClock(Env& env) : env_(env) {}
 
-  // The date of an answer that has just come. After an outage it may be old.
+  // Records the timestamp of a reply that has just come. After an outage it may be old.
   void hear(WallTime date, Instant asked) {
     if (date == WallTime() || (env_.now() - asked > kTolerance && date < cluster_now())) return;
     date_ = date;

@@ -26,9 +26,9 @@ class Owners {
   Owners(const MountParts& parts, Accounts& accounts) : parts_(parts), accounts_(accounts) {}
 
   Task<Attempt<std::string>> name_of(Kind kind, uint32_t id);
-  // Nothing: this machine has no such account.
+  // Returns nothing if this machine has no such account.
   Task<Attempt<std::optional<uint32_t>>> id_of(Kind kind, std::string name);
-  // Never waits. Nothing: id_of() has to ask first.
+  // Never waits. Returns nothing if id_of() has to look the name up first.
   std::optional<uint32_t> shown_id(Kind kind, const std::string& name) const;
   // The caller's primary and supplementary groups.
   Task<std::vector<uint32_t>> groups_of(Caller caller);
@@ -43,7 +43,7 @@ class Owners {
   // The name that the ids of MountOptions stand for in a user's mount; else null.
   const std::string* own_name(Kind kind) const;
   uint32_t own_id(Kind kind) const;
-  // Nothing: the name needs the name service.
+  // Returns nothing if only the name service can resolve the name.
   std::optional<uint32_t> literal_id(Kind kind, const std::string& name) const;
   bool begins_renewal(Instant& renew_at) const;
   // After a failure both keep the earlier answer.
