@@ -20,7 +20,7 @@ using trust::ServerCredentials;
 constexpr Duration kTrustCallLimit = waits::kCommit;
 constexpr Duration kTrustRetryAfter = 500ms;
 constexpr Duration kReportEvery = 5s;  // so that a new leader knows who holds the state
-// A capability is taken in its own epoch and in the next.
+// A capability is accepted in its own epoch and in the next.
 constexpr uint64_t kEpochsOfOldKey = 2;
 
 bool may_pass(const Error& error) {
@@ -231,7 +231,7 @@ Task<Result<void>> ServerTrust::ask_for_certificate(MetadataCalls& metadata,
   co_return Result<void>();
 }
 
-// True: there was a new state.
+// Returns true if the leader had a newer trust state.
 Task<Result<bool>> ServerTrust::fetch(MetadataCalls& metadata, Self self) {
   proto::FetchTrustRequest request;
   request.set_node(self.node.value);

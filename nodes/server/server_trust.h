@@ -34,7 +34,8 @@ class ServerTrust {
   // Reads the trust file, before any connection. kCorrupt, kIo: the file cannot be read, and the
   // options do not replace it.
   Task<Result<void>> load();
-  // A metadata server without a certificate signs its own with the foundation. kIo, kNoSpace.
+  // A metadata server without a certificate signs its own with the bootstrap secrets. kIo,
+  // kNoSpace.
   Task<Result<void>> found(trust::Foundation foundation, Self self);
   // Whether there is a token that was not used yet.
   bool is_to_join() const;

@@ -66,7 +66,7 @@ Task<Result<SavedTrust>> read_saved(Disk& disk, std::string path) {
   co_return decode_saved(bytes->text());
 }
 
-// Takes as much of the room as the disk has left.
+// Preallocates space for the next save, as far as the disk allows.
 Task<Result<void>> hold_room(Disk& disk, std::string path, uint64_t file_bytes) {
   CO_TRY(file, co_await disk.open(std::move(path), OpenMode::kAlways));
   const uint64_t wanted = kTrustRoomFactor * file_bytes;
@@ -80,8 +80,8 @@ Task<Result<void>> hold_room(Disk& disk, std::string path, uint64_t file_bytes) 
   co_return Result<void>();
 }
 
-// Between two saves the unfinished file holds zeros, and a save writes over them. So a full disk
-// has room for it.
+// Between two saves the unfinished file holds zeros, and a save writes over them. So a save works
+// on a full disk.
 Task<Result<void>> replace_saved(Disk& disk, std::string directory, std::string path,
                                  Buffer bytes) {
   const std::string unfinished = path + ".new";

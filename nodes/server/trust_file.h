@@ -16,7 +16,7 @@ namespace dogfs::nodes {
 class TrustFile {
  public:
   struct Directory {
-    Env* env = nullptr;  // whose disk it is on
+    Env* env = nullptr;  // the Env whose disk holds the directory
     std::string path;
     bool operator==(const Directory&) const = default;
   };
@@ -33,7 +33,7 @@ class TrustFile {
   // Durable in at least one copy when it returns. kIo, kNoSpace.
   Task<Result<void>> write(trust::ServerCredentials credentials);
   bool exists() const { return !newest_.empty(); }
-  // Some directory lacks the newest copy: its disk is new, was away, or failed a write.
+  // Whether some directory lacks the newest copy: its disk is new, was away, or failed a write.
   bool lacks_copies() const;
   // Writes the missing copies. A disk that fails is tried again by the next call.
   Task<> add_missing_copies();

@@ -1,6 +1,6 @@
 #pragma once
-// How a server gets its certificate. With neither a token nor a foundation it belongs to an open
-// cluster, or has its certificate already.
+// How a server gets its certificate. With neither a token nor bootstrap secrets it belongs to an
+// open cluster, or has its certificate already.
 
 #include <optional>
 
@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 
 struct TrustOptions {
-  // Ignored once the server has joined with it. Its addresses are asked, too.
+  // The join token; ignored once the server has joined. The servers that it lists are tried, too.
   std::optional<trust::JoinToken> token{};
   // For a metadata server that creates or restores a secure cluster, and so certifies itself.
   // Ignored once the server has a certificate.
