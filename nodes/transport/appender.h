@@ -1,12 +1,12 @@
 #pragma once
 // Appender: an open file that records are appended to, by any number of programs at once. Each
-// record lies in the file as a whole, exactly once, however often it had to be sent. Made by
+// record is stored in the file as a whole, exactly once, however often it had to be sent. Made by
 // Client::open_append; owned by the program; the client outlives it. One thread; any number of
-// appends at a time, of which up to kRecordsInFlightMax travel; those of one appender that were
-// begun one after the other's answer lie in that order.
+// appends at a time, of which up to kRecordsInFlightMax are in flight. An append that starts after
+// another has returned is stored after it.
 //
-// It means the file that it was opened for: once the path names another one, or none, appends are
-// refused with kNotFound.
+// It is bound to the file that it was opened for: once the path names another one, or none, appends
+// are refused with kNotFound.
 
 #include <memory>
 #include <optional>
@@ -32,21 +32,21 @@ class ServerHealth;
 class Session;
 
 struct AppendOptions {
-  bool create = true;                       // a file that is not there
-  std::optional<placement::Policy> policy;  // of a file that this makes
-  metadata::InodeAttributes attributes;     // likewise
-  // For packs: a record that goes to another block than was tried first is another record, so that
-  // the file may have it twice, and the answer is of the block that was asked.
+  bool create = true;                       // create the file if it does not exist
+  std::optional<placement::Policy> policy;  // used only if the file is created
+  metadata::InodeAttributes attributes;     // used only if the file is created
+  // For packs: a retry in another block counts as a new record. The file may then hold the record
+  // twice, but the result names the block that really has it.
   bool anew = false;
   std::optional<Duration> limit;  // for one record, instead of ClientOptions::append_limit
 };
 
-// Where a record lies.
+// Where an appended record is stored.
 struct Appended {
-  uint64_t offset = 0;  // in the file
-  BlockId block;        // that was asked; with `anew`, the one that has it
+  uint64_t offset = 0;  // the record's offset in the file
+  BlockId block;        // the block last tried; certain to hold the record only with `anew`
   uint64_t block_offset = 0;
-  std::string receipt{};  // with `anew`, for a user: the primary's word for these bytes
+  std::string receipt{};  // with `anew`, for a user: the primary's signed proof of these bytes
 };
 
 class Appender {
@@ -56,30 +56,30 @@ class Appender {
     rpc::Client& rpc;
     MetadataCalls& calls;
     Session& session;
-    Duration open_limit;    // to find the file or make it
-    Duration record_limit;  // for one record; AppendOptions::limit goes before both
+    Duration open_limit;    // the timeout for finding or creating the file
+    Duration record_limit;  // the timeout per record; AppendOptions::limit overrides both
     ServerHealth& health;
   };
   Appender(const Parts& parts, std::string path, AppendOptions options);
   Appender(const Appender&) = delete;
   Appender& operator=(const Appender&) = delete;
 
-  // Finds the file, or makes it. Errors as of metadata::OpenAppend.
+  // Finds the file, or makes it. Errors as for metadata::OpenAppend.
   Task<Result<void>> open();
 
-  // Where the record lies in the file; a quorum of the replicas has it durably. kInvalid: an empty
-  // record; kTooLarge: over kAppendRecordBytesMax; kNotFound: the file is gone; kNoSpace, kDenied;
-  // kUnavailable: surely not stored; kUnknown: perhaps.
+  // Returns the record's file offset once a quorum of the replicas has it durably. kInvalid: an
+  // empty record; kTooLarge: over kAppendRecordBytesMax; kNotFound: the file is gone; kNoSpace,
+  // kDenied; kUnavailable: surely not stored; kUnknown: perhaps stored.
   Task<Result<uint64_t>> append(Buffer record);
 
-  // The same, with the block. Only with AppendOptions::anew is that surely the one.
+  // Like append(), and also returns the block, which is reliable only with AppendOptions::anew.
   Task<Result<Appended>> store(Buffer record);
 
   metadata::FileHandle file() const { return file_; }
 
  private:
   struct Attempt;
-  // What servers must have free to begin a block.
+  // The free space that servers need to begin a block.
   struct RoomWanted {
     uint64_t primary_bytes = 0;
     size_t replicas = 0;
@@ -87,12 +87,12 @@ class Appender {
   // How long small records take, in windows of time.
   struct Pace {
     Instant window_began;
-    Duration total{};  // of the window's records
+    Duration total{};  // the summed latency of this window's records
     int records = 0;
-    int slow_windows = 0;           // in a row, in this block
-    std::optional<Duration> usual;  // for a record, in windows that were not slow
-    Instant stay_until;             // no block is left for its slowness before
-    Duration stay{};                // the length of that pause
+    int slow_windows = 0;           // consecutive slow windows in this block
+    std::optional<Duration> usual;  // a record's latency in windows that were not slow
+    Instant stay_until;             // until then, no block is abandoned for being slow
+    Duration stay{};                // the length of the hold-off that ends at stay_until
   };
   using Place = std::shared_ptr<const metadata::AppendOpened>;
 
@@ -127,19 +127,19 @@ class Appender {
   uint64_t last_request_ = 0;
   std::set<uint64_t> under_way_;
   metadata::FileHandle file_;
-  Place place_;                           // null: to be asked for
-  std::optional<UnsealedBlock> closed_;   // to be sealed before
-  uint32_t closed_in_vain_ = 0;           // blocks, since one last took a record
-  std::optional<RoomWanted> wanted_;      // of the last of them, until the servers are looked at
-  std::vector<NodeId> full_;              // servers that had too little room for it
-  std::optional<Instant> first_failure_;  // of the primary, since it last answered
-  int denials_ = 0;                       // of capabilities in a row
-  NodeId silent_;                         // a primary that was given up
-  std::vector<NodeId> suspects_;          // of holding up blocks; new blocks avoid them
+  Place place_;                           // the open block; null until it is looked up
+  std::optional<UnsealedBlock> closed_;   // must be sealed before the next block opens
+  uint32_t closed_in_vain_ = 0;           // blocks that closed since a record was last stored
+  std::optional<RoomWanted> wanted_;      // space that the last failed block needed, until checked
+  std::vector<NodeId> full_;              // servers that had too little space for a new block
+  std::optional<Instant> first_failure_;  // the primary's first failure since its last answer
+  int denials_ = 0;                       // consecutive refusals of a capability
+  NodeId silent_;                         // the last primary that was given up as unresponsive
+  std::vector<NodeId> suspects_;  // servers that seem to stall appends; new blocks avoid them
   Instant suspected_until_;
   Pace pace_;
-  std::string place_trouble_;  // for those who wait for the place in vain
-  bool looking_ = false;       // somebody asks for the place
+  std::string place_trouble_;  // why no block could be opened, for appends that time out
+  bool looking_ = false;       // some task is looking up the open block
   Event changed_;
 };
 

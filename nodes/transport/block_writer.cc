@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kLargeCellBytes = 16 * limits::kKiB;
 // A shard is late when it has taken three times as long as half of the shards, and this much more.
 constexpr Duration kLateMargin = 100ms;
-// While bytes still come, a server is late that has had no room and no progress for this long.
+// During the write, a server is late if its queue has been full without progress for this long.
 constexpr Duration kLateWithoutRoom = waits::kSpareServer;
 // A shard is reported to its server if it took twice as long as half of the shards, and this much
 // more.
@@ -90,15 +90,16 @@ void BlockWriter::give_up_silent() {
       sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
 }
 
-// Without the pauses that its link explains; so it may lie ahead.
+// When the sender stalled, allowing for the pauses that its link explains. May be in the future.
 Instant BlockWriter::silent_since(const ShardSender& sender) const {
   const rpc::LinkEstimate link = sender.link();
   return sender.moved() + (link.delivered > begun_ ? congestion_allowance(link, link.send_rate)
                                                    : 2 * link.round_trip_min);
 }
 
-// Until then the network explains why this sender is behind. If half of the others are congested
-// at a similar rate, they share this client's link, and only `patience` of silence counts.
+// Until the returned time the network explains why this sender is behind. If half of the others are
+// congested at a similar rate, they share this client's link, and only `patience` without progress
+// counts.
 Instant BlockWriter::excused_until(const ShardSender& sender, Duration patience) const {
   const rpc::LinkEstimate link = sender.link();
   const uint64_t rate = shared_rate(sender);
@@ -211,7 +212,7 @@ Task<Result<void>> BlockWriter::wait_for_room() {
   }
 }
 
-// Of those that are waited for.
+// The shortest timeout among the senders that are still sending.
 Duration BlockWriter::shortest_patience() const {
   Duration shortest = lag_;
   for (const auto& sender : senders_)
@@ -220,8 +221,8 @@ Duration BlockWriter::shortest_patience() const {
   return shortest;
 }
 
-// The senders that have had no room for `patience`, or their own if that is shorter, while enough
-// others have some; half of them are enough while their shards can move.
+// The senders whose queues have been full for `patience`, or their own timeout if that is shorter,
+// while enough others have space. Half are enough while shards can move to spare servers.
 std::vector<ShardSender*> BlockWriter::laggards(Instant since, Duration patience) const {
   std::vector<ShardSender*> found;
   size_t others = 0;
@@ -335,7 +336,7 @@ std::vector<NodeId> BlockWriter::failed_servers() const {
   return servers;
 }
 
-// When so many shards were durable; kNever before they are.
+// The time at which `shards` shards were durable; kNever until they are.
 Instant BlockWriter::durable_at(size_t shards) const {
   std::vector<Instant> durable;
   for (const auto& sender : senders_)
@@ -345,7 +346,7 @@ Instant BlockWriter::durable_at(size_t shards) const {
   return durable[shards - 1];
 }
 
-// Until when the last of the shards that are not durable are waited for; kNever before enough are.
+// The deadline for the shards that are not durable yet; stand_in_due() until enough are.
 Instant BlockWriter::waited_for_until() const {
   const Instant enough = durable_at(needed());
   if (enough == kNever) return stand_in_due();
@@ -373,7 +374,7 @@ size_t BlockWriter::count(ShardSender::State state) const {
   return static_cast<size_t>(std::ranges::count_if(senders_, is));
 }
 
-// Of the shards that are written here.
+// How many shards this writer must make durable, not counting those moved to spare servers.
 size_t BlockWriter::needed() const { return std::max(required(), moved_ + 1) - moved_; }
 
 size_t BlockWriter::required() const {

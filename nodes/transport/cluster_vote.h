@@ -26,7 +26,7 @@ struct ClusterVotes {
   // How long to wait for further votes after the first.
   static Duration second_opinion(Duration round_trip);
   size_t most() const;
-  // As cluster_of_most().
+  // The cluster with the most votes. Results and errors are those of cluster_of_most().
   Result<ClusterId> winner(Duration limit) const;
 };
 

@@ -32,29 +32,30 @@ struct KeyHolder {
   std::string name;
   std::string address;
   bool earlier_release = false;       // the server runs, but does not know the question
-  bool answers = false;               // the fields below are known
-  std::vector<uint64_t> stored = {};  // in its file or from its command, the first key first
-  std::vector<uint64_t> held = {};    // in its memory
+  bool answers = false;               // the server answered, so the fields below are valid
+  std::vector<uint64_t> stored = {};  // the keys from its key file or command, in their order
+  std::vector<uint64_t> held = {};    // the keys in the server's memory
   std::string trouble = {};           // why its file or command could not be read
   uint64_t needed = 0;                // the master key that its copy of the ring needs
   bool current = false;               // as MetadataGroup::is_current
 
   KeyHolding holding(uint64_t master) const;
   void read(const proto::MasterKeyHolder& row);
-  // The answer of an earlier release.
+  // Reads the answer of a server of an earlier release.
   void read(const metadata::KeyRingFound& found);
   void write(proto::MasterKeyHolder& row) const;
 };
 
-// Each once, that of the first key first. A ring has several only after an edited import, or a
-// forced recovery by an earlier release; its next change leaves a single master key.
+// The ring's distinct master keys, starting with that of its first key. A ring has several only
+// after an edited import, or a forced recovery by an earlier release; its next change leaves a
+// single master key.
 std::vector<uint64_t> masters_of_ring(const std::vector<metadata::RingKey>& ring);
 
 struct KeyCensus {
   uint64_t needed = 0;  // the ring's master key; 0: the ring is empty
   std::vector<KeyHolder> holders = {};
 
-  // Takes as `needed` the master key that is held worst: by all servers, then by `leader`.
+  // Sets `needed` to the master key that is held least safely: by all servers, then by `leader`.
   void need_weakest(const std::vector<uint64_t>& masters, NodeId leader = {});
 
   const KeyHolder* find(NodeId node) const;
@@ -64,7 +65,7 @@ struct KeyCensus {
   bool lacks(NodeId node) const { return holding(node) == KeyHolding::kNone; }
   std::vector<std::string> names(KeyHolding holding) const;
 
-  // The checks give kPrecondition, with the next step.
+  // A failed check returns kPrecondition, with advice for the operator.
 
   // The first key of all servers that answer, if it is the same: the ring may move to that key.
   Result<uint64_t> common_first_key() const;
@@ -86,7 +87,7 @@ enum class KeyCommand : uint8_t { kLastResult, kRun };
 Task<std::vector<KeyHolder>> ask_key_holders(Env& env, rpc::Client& connections,
                                              std::vector<KeyHolder> servers,
                                              KeyCommand command = KeyCommand::kLastResult);
-// The same for an operator, who may reach a server only through a relay.
+// Asks for an operator, who may reach a server only through a relay.
 Task<std::vector<KeyHolder>> ask_key_holders(Env& env, Ways& ways, std::vector<KeyHolder> servers,
                                              KeyCommand command = KeyCommand::kLastResult);
 

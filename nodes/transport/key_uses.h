@@ -50,8 +50,8 @@ class KeyUses {
 };
 
 std::vector<Address> metadata_addresses(const placement::ClusterMap& map);
-// Gives `news` to all servers at once. Without news, the result has all uses that they know.
-// Fails only if no server answers.
+// Sends the new uses in `news` to all servers at once. If it is empty, the result has all uses that
+// they know. Fails only if no server answers.
 Task<Result<KeyUses>> exchange_key_uses(Env& env, rpc::Client& client, std::vector<Address> servers,
                                         std::string news = {});
 

@@ -14,12 +14,12 @@ inline Error group_lost(GroupId group, std::string message) {
   return {Code::kUnavailable, std::move(message), Reason::kGroupLost, group.value};
 }
 
-// A server has answered that the request needs a group which it cannot reach.
+// Whether a server has answered that the request needs a group which it cannot reach.
 inline bool blames_group(const Error& error) {
   return (error.is(Code::kUnavailable) || error.is(Code::kUnknown)) && error.is(Reason::kGroupLost);
 }
 
-// The same, or the caller has found no leader of a group.
+// Whether blames_group() holds, or the caller has found no leader of a group.
 inline bool lacks_group(const Error& error) {
   return blames_group(error) || error.is(Reason::kNoGroupLeader);
 }

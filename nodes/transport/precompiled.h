@@ -1,5 +1,5 @@
 #pragma once
-// Precompiled for the nodes and what is built on them, never included by code: the seam, the
+// Precompiled for the nodes and what is built on them, never included by code: the Env, the
 // namespace and calls.
 
 #include "core/env/precompiled.h"

@@ -138,7 +138,7 @@ class RemoteRebuild {
   const Instant deadline_;
   const bool renewable_;
   Event changed_;
-  std::deque<const metadata::LocatedShard*> unasked_;  // the best first
+  std::deque<const metadata::LocatedShard*> unasked_;  // servers not yet asked, best first
   std::list<Asked> asked_;
   Instant next_due_;
   Error failure_;

@@ -7,7 +7,7 @@
 namespace dogfs::nodes {
 
 struct PartRead {
-  ec::ByteRange range;  // of the block
+  ec::ByteRange range;  // the range of the block to rebuild
   Instant deadline;
   uint64_t trace = 0;
   bool renewable = true;  // a refusal ends the read once all servers were asked

@@ -15,7 +15,7 @@ void RequestWindow::end(RequestId request, bool settled) {
                   under_way_.empty() ? in_doubt_.end() : in_doubt_.lower_bound(oldest()));
 }
 
-// Empty as long as the mark alone keeps the group well below its limit of answers.
+// Empty as long as oldest() alone keeps the group well below its limit of remembered answers.
 std::vector<uint64_t> RequestWindow::unsettled() const {
   std::vector<uint64_t> out;
   if (begun_ - under_way_.begin()->second <= limits::kSessionResultsMax / 2) return out;

@@ -1,9 +1,9 @@
 #pragma once
-// RequestWindow: the requests that one session has under way in one group, and which answers that
+// RequestWindow: the requests that one session has in flight in one group, and which answers that
 // group may forget. Owned by the Session; one thread.
 //
 // A session numbers its requests across all groups, and sends each number to one group only. So the
-// mark that a new group inherits at a split lies below every request that is later sent to it.
+// mark that a new group inherits at a split is below every request that is later sent to it.
 
 #include <cstdint>
 #include <map>
@@ -16,20 +16,20 @@ namespace dogfs::nodes {
 
 class RequestWindow {
  public:
-  // Numbers ascend.
+  // Request ids must be passed in ascending order.
   void begin(RequestId request);
   // `settled`: every copy that was sent has been answered.
   void end(RequestId request, bool settled);
 
   size_t size() const { return under_way_.size(); }
-  // For Command::acknowledged_below and Route::unsettled. A request must be under way.
+  // For Command::acknowledged_below and Route::unsettled. A request must be in flight.
   RequestId oldest() const { return under_way_.begin()->first; }
   std::vector<uint64_t> unsettled() const;
 
  private:
   uint64_t begun_ = 0;
-  std::map<RequestId, uint64_t> under_way_;  // with the count of the requests before each
-  std::set<RequestId> in_doubt_;             // have ended unsettled, and lie above oldest()
+  std::map<RequestId, uint64_t> under_way_;  // each with the count of requests before it
+  std::set<RequestId> in_doubt_;  // ids above oldest() that ended with an unanswered attempt
 };
 
 }  // namespace dogfs::nodes

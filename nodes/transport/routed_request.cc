@@ -8,7 +8,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// A step that begins late still gets a chance.
+// The least timeout of a step, so that a step that begins late still gets a chance.
 constexpr Duration kStepLimitMin = 200ms;
 
 }  // namespace

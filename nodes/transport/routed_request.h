@@ -28,7 +28,7 @@ class RoutedRequest {
   }
   // Fetches a log index from the group. A session's first command there must carry such an index.
   Task<Result<void>> greet();
-  // Waits for the event, at the cost of the limit. False: the limit has passed.
+  // Waits for the event, which counts against the time limit. Returns false on timeout.
   Task<bool> wait(Event& event);
   // The limit for the next step.
   Duration left() const;
@@ -46,7 +46,7 @@ class RoutedRequest {
   bool follows(const metadata::Elsewhere* referral, const Error* error);
 
   MetadataCalls& calls_;
-  Instant deadline_;  // less the transit time of `group_`
+  Instant deadline_;  // excludes the transit time of `group_`
   const Duration limit_;
   std::optional<RouteKey> key_;  // absent: it was sent without a route so far
   GroupId group_;

@@ -18,8 +18,8 @@ namespace dogfs::nodes {
 
 // What a request is about, as far as that decides its group.
 struct RouteKey {
-  std::optional<Slot> slot = {};  // of a file or a block that it names by id
-  std::string path = {};          // otherwise; empty: it is for the root group
+  std::optional<Slot> slot = {};  // the slot of a file or block that is named by id
+  std::string path = {};          // used if there is no slot; empty: the root group
 };
 
 RouteKey route_key(const metadata::Operation& operation);
@@ -35,9 +35,9 @@ class Routes {
   bool in_one_group(BlockId a, BlockId b) const {
     return group_of(slot_of(a)) == group_of(slot_of(b));
   }
-  // Gives the group to ask next.
+  // Learns from a referral, and returns the group to ask next.
   GroupId referred(const RouteKey& key, const metadata::Elsewhere& to);
-  // The names of the directory at `path` lie in the slots that `names` gives.
+  // Records which slots hold the names of the directory at `path`.
   void learn_names(std::string path, const metadata::Elsewhere& names);
 
   // The highest log index that the group has answered with; 0: it has not answered.

@@ -9,7 +9,7 @@
 
 namespace dogfs::nodes {
 
-// Of a LocatedShard or a PlacedShard. A leader of an older build sends no name.
+// Takes a LocatedShard or a PlacedShard. A leader of an older build sends no name.
 template <class Shard>
 std::string server_name(const Shard& shard) {
   return shard.name.empty() ? fmt::format("chunk server {}", shard.node.value) : shard.name;

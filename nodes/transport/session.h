@@ -1,9 +1,10 @@
 #pragma once
-// Session: a client's word with the metadata leader. It opens a session when the first change needs
-// one, numbers the requests, sends each until it is answered, and tells the leader which answers it
-// has, so that each change is applied once. Queries need none of that. Owned by the Client; one
-// thread; at most kClientRequestsMax changes are under way in each group, and further ones wait
-// within their limit. Answers are confirmed for each group, so a lost group holds up no other.
+// Session: a client's session with the metadata leader. It opens a session when the first change
+// needs one, numbers the requests, sends each until it is answered, and tells the leader which
+// answers it has, so that each change is applied once. Queries need none of that. Owned by the
+// Client; one thread; at most kClientRequestsMax changes are in flight in each group, and further
+// ones wait within their limit. Answers are confirmed for each group, so a lost group holds up no
+// other.
 //
 // An expired session is replaced: by the next change, and at once when the request surely never
 // arrived before.
@@ -37,9 +38,9 @@ class Session {
   // A view of the other's session. `sent` hears of each request, before it is sent.
   using RequestSent = std::function<void(ClientId, RequestId)>;
   Session(const Session& other, RequestSent sent);
-  // A view of the other's session that names no asker: for what is the cluster's own.
+  // A view of the other's session that names no user, for the cluster's internal files.
   static Session for_nobody(const Session& other);
-  // The same, with a limit of its own.
+  // A view that names no user, and has its own time limit.
   static Session for_nobody(const Session& other, Duration limit);
 
   // A view of this session with another limit.
@@ -47,13 +48,13 @@ class Session {
 
   template <class T>
   struct At {
-    LogIndex position;  // the log index at which it holds
+    LogIndex position;  // the log index at which the value is valid
     T value;
   };
 
-  // Errors: those of the state machine; kUnavailable, surely not applied; kUnknown, perhaps.
+  // Errors: those of the state machine; kUnavailable: not applied; kUnknown: perhaps applied.
   Task<Result<At<metadata::Reply>>> execute(metadata::Operation operation);
-  // The same, when the answer must be a T; any other is kUnknown.
+  // Like execute(), for a reply of type T. A reply of any other type gives kUnknown.
   template <class T>
   Task<Result<At<T>>> execute_for(metadata::Operation operation) {
     CO_TRY(done, co_await execute(std::move(operation)));
@@ -79,9 +80,9 @@ class Session {
   metadata::SnapshotNumber snapshot() const { return snapshot_; }
 
   MetadataCalls& calls() const { return calls_; }
-  // Of the answer that came last to this view, a refusal included.
+  // The log index of the last answer to this view, even if it was a refusal.
   LogIndex last_position() const { return last_position_; }
-  // So many answers came so far.
+  // The number of answers that this view has received.
   uint64_t answers() const { return answers_; }
 
  private:
@@ -91,7 +92,7 @@ class Session {
   struct Lane {
     explicit Lane(Env& env) : room(env) {}
     RequestWindow window;
-    Event room;  // a request has ended
+    Event room;  // signalled when a request ends and frees a slot
   };
   // One registration at the metadata leader. Requests keep the one that they began with.
   struct Registered {
@@ -106,10 +107,10 @@ class Session {
   class Request;
   struct Shared {
     explicit Shared(Env& env) : changed(env) {}
-    std::shared_ptr<Registered> registered;  // null: none, or it expired
+    std::shared_ptr<Registered> registered;  // null if no session is open, or it has expired
     bool opening = false;
-    std::optional<Error> failure;  // of the last opening
-    Event changed;                 // `opening` has ended
+    std::optional<Error> failure;  // why the last attempt to open a session failed
+    Event changed;                 // signalled when an attempt to open a session ends
   };
 
   Task<Result<std::shared_ptr<Registered>>> registered(RoutedRequest& way);

@@ -38,9 +38,9 @@ void encode_read(const ShardReads::Request& read, proto::ShardReadRequest& out) 
 // Shared by the reads in it; the call is cancelled with the last of them.
 struct ShardReads::Frame {
   struct Member {
-    Event* changed = nullptr;  // null: the read has left
+    Event* changed = nullptr;  // null once the read has left the frame
     uint64_t length = 0;
-    std::optional<Result<Buffer>> outcome;  // absent at the end: it was not served
+    std::optional<Result<Buffer>> outcome;  // still absent after the call: not served
   };
 
   void wake() const {

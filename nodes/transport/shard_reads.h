@@ -34,9 +34,9 @@ class ShardReads {
     Address server;
     chunk::ShardName name;
     ec::ByteRange range;
-    std::optional<uint32_t> checksum;  // of the whole shard; append logs have none
+    std::optional<uint32_t> checksum;  // the whole shard's checksum; append logs have none
     uint64_t trace = 0;
-    Duration limit;  // of silence
+    Duration limit;  // the idle timeout
     std::string capability{};
     bool checksum_hidden = false;
   };
@@ -51,7 +51,7 @@ class ShardReads {
     Read& operator=(const Read&) = delete;
 
     // Exactly the bytes of the range, or an error as of rpc::Client::call(); absent while the read
-    // is under way. From due() on there is always an outcome. Call it until it gives one.
+    // is in flight. From due() on there is always an outcome. Call it until it gives one.
     std::optional<Result<Buffer>> outcome(Instant deadline);
     // A read that has made no progress at all is given up at `deadline`, if that comes first.
     Instant due(Instant deadline) const;
@@ -68,7 +68,7 @@ class ShardReads {
     Event& changed_;
     const Instant begun_;
     std::shared_ptr<Frame> frame_;  // null: it is not sent yet
-    size_t place_ = 0;              // in the frame
+    size_t place_ = 0;              // this read's index in its frame
     bool mismatched_ = false;
   };
 

@@ -12,7 +12,7 @@ namespace dogfs::nodes {
 std::string encode_time(WallTime time) { return Encoder().i64(time.nanoseconds).bytes(); }
 
 Result<WallTime> decode_time(std::string_view bytes) {
-  constexpr Duration kLatest = std::chrono::years(230);  // leaves room for arithmetic
+  constexpr Duration kLatest = std::chrono::years(230);  // so that arithmetic cannot overflow
   Decoder in(bytes);
   const int64_t nanoseconds = in.i64();
   if (!in.at_end() || nanoseconds < 0 || nanoseconds > kLatest.count())

@@ -10,9 +10,9 @@ namespace {
 
 constexpr uint64_t kUnfairnessMax = 16;
 constexpr uint64_t kUnmeasurableRate = 16 * limits::kGiB;
-// Three for the handshakes, and seven until TCP's window holds a cell of 1 MiB.
+// Three round trips for the handshakes, and seven until TCP's window holds a cell of 1 MiB.
 constexpr int kRoundTripsOfStart = 10;
-// Below it, a few repeated packets decide a connection's rate.
+// Below this rate, a few retransmitted packets dominate a connection's throughput.
 constexpr uint64_t kComparableRateMin = 512 * limits::kKiB;
 
 }  // namespace

@@ -15,7 +15,7 @@ uint64_t median_rate(std::vector<uint64_t> rates);
 bool is_far_slower(uint64_t rate, uint64_t usual);
 // The time that distance alone may cost a transfer: its handshakes and TCP's slow start.
 Duration distance_allowance(const rpc::LinkEstimate& link);
-// How long a healthy connection may be silent on a full link, on which it gets about `rate`.
+// How long a healthy connection may stall on a full link, on which it gets about `rate`.
 Duration congestion_allowance(const rpc::LinkEstimate& link, uint64_t rate);
 // The bytes that this rate moves in that time.
 uint64_t bytes_within(Duration time, uint64_t rate);

@@ -38,7 +38,7 @@ Task<> ReadWindow::Slot::wait() {
   for (int idle = 0; queued_;) {
     const Instant since = window_.env_.now();
     co_await granted_.wait_for(waits::kHedge + waits::kRoundTrips * window_.round_trip_);
-    // Slowly, because the link is also idle during look-ups and handshakes.
+    // The window grows slowly, because the link is also idle during look-ups and handshakes.
     idle = window_.link_.congested < since ? std::min(idle + 1, 32) : 0;
     if (queued_ && idle > 0 && window_.asked_bytes_ < kReadWindowBytesMin << (idle / 2))
       window_.grant(*this);

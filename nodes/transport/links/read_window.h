@@ -15,7 +15,7 @@ class ReadWindow {
  public:
   ReadWindow(Env& env, const rpc::OwnLink& link) : env_(env), link_(link) {}
 
-  // The room of one read, granted in the order of arrival. The window outlives it.
+  // One read's share of the window, granted in the order of arrival. The window outlives it.
   class Slot {
    public:
     Slot(ReadWindow& window, uint64_t bytes);
@@ -37,11 +37,11 @@ class ReadWindow {
     Event granted_;
   };
 
-  // A server at this distance has delivered so many bytes.
+  // Records that a server with this round-trip time has delivered `bytes`.
   void delivered(uint64_t bytes, Duration round_trip);
   // The bytes that a stream must have in flight to keep its rate, and to let that rate grow.
   uint64_t stream_bytes() const;
-  // Of the servers that were read from lately.
+  // The round-trip time of the servers that were read from lately.
   Duration round_trip() const { return round_trip_; }
 
  private:

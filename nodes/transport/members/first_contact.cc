@@ -16,9 +16,9 @@ namespace dogfs::nodes {
 struct FirstContact::Count {
   ClusterVotes votes;
   std::map<ClusterId, Address> leaders;
-  bool found_server = false;       // if only a blank or distrusted server
+  bool found_server = false;       // some server answered, even if blank or distrusted
   Instant moved = Instant::min();  // the last step of the connections that are still being made
-  Duration round_trip{};           // the longest
+  Duration round_trip{};           // the longest round trip to any server
 };
 
 bool FirstContact::is_needed() const {

@@ -37,7 +37,7 @@ class KnownMembers {
   // The saved servers are tried from now on, if they belong to this cluster.
   void use_saved(ClusterId cluster);
 
-  // A server has answered some caller, so the members are worth following.
+  // Whether a server has answered some caller, so the members are worth following.
   bool in_use() const { return in_use_; }
   void note_use() { in_use_ = true; }
 

@@ -13,7 +13,7 @@
 
 namespace dogfs::nodes {
 
-// Never 0.
+// A hash of the member list. It is never 0.
 uint64_t digest_of_members(const std::vector<Address>& members);
 
 Buffer member_question(const KnownMembers& known);

@@ -8,9 +8,9 @@
 namespace dogfs::nodes {
 namespace {
 
-// After the last refusal. Requests that hang for another reason hold up others no longer than this.
+// How long the limit lasts after the last refusal, so that hung requests block others no longer.
 constexpr Duration kWindowLasts = 5s;
-// The time in the server's queue, and as much for the work.
+// The least time for an attempt: the wait in the server's queue, and as much for the work.
 constexpr Duration kAttemptNeeds = 2 * rpc::kQueueTimeMax;
 // So many refusals give the longest backoff.
 constexpr int kManyRefusals = 8;

@@ -4,7 +4,7 @@
 // new leader keeps its pace.
 //
 // - Ten answers earn one quick retry. A retry beyond that budget waits for up to a second.
-// - A refusal halves the number of requests that the client has under way, and answers raise it
+// - A refusal halves the number of requests that the client has in flight, and answers raise it
 //   again, as in TCP. New requests wait here, in order, where they cost the server nothing. A
 //   refused request keeps its place, so new ones cannot starve it.
 //
@@ -32,9 +32,9 @@ class RetryBudget {
     Request(const Request&) = delete;
     Request& operator=(const Request&) = delete;
 
-    // Whether it may be sent. If not, wait() comes first.
+    // Whether the request may be sent now. If not, call wait() first.
     bool has_place() const { return placed_; }
-    // False: the time is too short for an attempt.
+    // Waits until the request may be sent. Returns false if too little time is left for an attempt.
     Task<bool> wait();
     void answered();
     // After a refusal for overload: waits until the retry. False: the time is too short for one.
@@ -43,7 +43,7 @@ class RetryBudget {
    private:
     friend class RetryBudget;
     RetryBudget& budget_;
-    const Instant last_attempt_;  // a later one might end unanswered, and so unknown
+    const Instant last_attempt_;  // the latest time to start an attempt that can still be answered
     Instant sent_;
     int refusals_ = 0;
     bool placed_ = false;
@@ -65,8 +65,8 @@ class RetryBudget {
   Env& env_;
   int saved_answers_ = kSavedAnswersMax;
   size_t under_way_ = 0;
-  size_t window_ = 0;   // the most under way, until `limited_until_`
-  size_t answers_ = 0;  // since the window changed
+  size_t window_ = 0;   // the limit on requests in flight, until `limited_until_`
+  size_t answers_ = 0;  // answers since the window last changed
   Instant halved_ = Instant::min();
   Instant limited_until_ = Instant::min();
   std::list<Request*> line_;

@@ -10,11 +10,11 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kAskNextAfter = 50ms;
-// The ping gets as much time again as the way around took. Otherwise a server that is slow for
-// everybody would seem cut off.
+// The direct ping gets as much extra time as the relayed ping took. Otherwise a server that is slow
+// for everybody would seem cut off.
 constexpr Duration kPingGraceMin = 25ms;
 constexpr Duration kPingGraceMax = waits::kGlance;
-// The ping, the question, the helper's own ping, and the grace.
+// One round trip each for the ping, the question, the relay's own ping, and the grace period.
 constexpr int kInquiryRoundTrips = 4;
 
 }  // namespace
@@ -68,7 +68,7 @@ void Inquiry::take(const Address& server, const Result<rpc::Reply>& outcome) {
                                       kPingGraceMax + rpc_.estimate(server).round_trip);
     offer_ = {.relay = server, .counts_from = env_.now() + grace, .grace = grace};
   } else if (understood && !subject_.waits) {
-    asked_ = servers_.size();  // the silent server is probably down
+    asked_ = servers_.size();  // the target server is probably down
   }
 }
 
@@ -76,7 +76,7 @@ bool Inquiry::has_more_to_ask() const {
   return asked_ < servers_.size() && !offer_ && (!findings_.answers || findings_.deposed);
 }
 
-// The ping gets a round trip, unless the next server is nearer than the silent server.
+// The ping gets a round trip, unless the next server is nearer than the unresponsive server.
 Instant Inquiry::next_question() const {
   const Duration round_trip = std::min(rpc_.estimate(subject_.silent).round_trip,
                                        rpc_.estimate(servers_[asked_]).round_trip);

@@ -1,6 +1,6 @@
 #pragma once
-// Inquiry: finds out why a metadata server is silent (README.md). It pings that server, and then
-// asks other servers, one after the other, whether they reach it or know another leader.
+// Inquiry: finds out why a metadata server is unresponsive (README.md). It pings that server, and
+// then asks other servers, one after the other, whether they reach it or know another leader.
 //
 // It has no task: whoever waits for it calls advance(), and then Inquiries::wait(). All callers of
 // a process that wait for the same server share one inquiry, which ends with the last of them. One
@@ -31,21 +31,22 @@ bool came_from(const rpc::Client& rpc, const Address& server, const Result<rpc::
 
 class Inquiry {
  public:
-  // Without the round trips to the servers that are asked.
+  // How long a probe lasts, not counting the round trips to the servers that are asked.
   static constexpr Duration kLifetime = waits::kOpinion;
 
   struct Subject {
     Address silent;
-    std::optional<GroupId> group;  // absent: no other leader could replace the silent server
-    bool waits = true;             // the servers hold their answers until they have news
+    std::optional<GroupId> group;  // absent: no other leader could replace the server
+    bool waits = true;             // long poll: the servers answer only when they learn something
     auto operator<=>(const Subject&) const = default;
   };
   struct Findings {
-    bool answers = false;              // the silent server answered the ping, if only to refuse it
-    bool takes_relayed = false;        // it understood the ping
-    bool deposed = false;              // it said that it does not lead the group
-    std::optional<Address> successor;  // leads the group
-    std::optional<Address> relay;      // reaches the silent server, which the ping still has not
+    bool answers = false;              // the server answered the ping, if only to refuse it
+    bool takes_relayed = false;        // the server understood the ping, so it supports relays
+    bool deposed = false;              // the server said that it does not lead the group
+    std::optional<Address> successor;  // the group's new leader
+    // A server that reaches the target, while the direct ping does not.
+    std::optional<Address> relay;
   };
 
   // `servers`: whom to ask, in this order. `changed` is notified when a call has ended.
@@ -57,14 +58,14 @@ class Inquiry {
   // When advance() has something to do although no call has ended.
   Instant next_look() const;
   bool expired() const { return env_.now() >= end_; }
-  // Nothing more will be found.
+  // Whether all servers have been asked and nothing is pending.
   bool exhausted() const { return calls_.empty() && !has_more_to_ask() && !offer_; }
 
  private:
   struct Offer {
     Address relay;
     Instant counts_from;
-    Duration grace;  // for the ping, after it last moved
+    Duration grace;  // how long the direct ping is awaited after its last progress
   };
 
   bool has_more_to_ask() const;
@@ -81,26 +82,25 @@ class Inquiry {
   const Instant begun_;
   Instant end_;
   Instant last_asked_;
-  size_t asked_ = 0;  // of servers_
+  size_t asked_ = 0;  // how many of servers_ have been asked
   std::map<Address, std::unique_ptr<rpc::PendingCall>> calls_;
   std::optional<Offer> offer_;
   Findings findings_;
 };
 
-// The inquiries of one process.
+// The running reachability probes of one process.
 class Inquiries {
  public:
-  // `passes_on`: they are made on behalf of other processes, so the servers pass them on no
-  // further.
+  // `passes_on`: the probes are made for other processes, so servers do not forward them again.
   Inquiries(Env& env, rpc::Client& rpc, bool passes_on)
       : env_(env), rpc_(rpc), passes_on_(passes_on), changed_(env) {}
 
-  // Null if no such inquiry is under way.
+  // Null if no such inquiry is in flight.
   std::shared_ptr<Inquiry> find(const Inquiry::Subject& subject) const;
-  // The inquiry that is under way, or a new inquiry among `servers()`.
+  // The inquiry that is in flight, or a new inquiry among `servers()`.
   std::shared_ptr<Inquiry> join(const Inquiry::Subject& subject,
                                 const std::function<std::vector<Address>()>& servers);
-  // Until a call of any inquiry has ended, or wake() is called.
+  // Waits until a call of any inquiry has ended, or wake() is called.
   Task<bool> wait(Instant until) { return changed_.wait_until(until); }
   void wake() { changed_.notify(); }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Race: finds out whether another relay is much quicker than the present way to a metadata server
-// (README.md). It pings by the present way, and only if that ping is late, through the rival.
+// Race: finds out whether another relay is much quicker than the current route to a metadata server
+// (README.md). It pings by the current route, and only if that ping is late, through the rival.
 //
 // It has no task: its owner calls advance() when woken, and at next_look(). One thread; the rpc
 // client outlives it.
@@ -19,7 +19,7 @@ namespace dogfs::nodes {
 
 class Race {
  public:
-  // A way whose round trip is no longer than this is never left.
+  // A route whose round trip is no longer than this is never replaced.
   static constexpr Duration kSlow = 120ms;
 
   struct Course {
@@ -49,10 +49,10 @@ class Race {
   const Course course_;
   const std::function<void()> wake_;
   const Instant begun_;
-  const Instant rival_due_;  // when the head start of the present way ends
+  const Instant rival_due_;  // when the head start of the current route ends
   std::optional<Instant> present_ended_;
   std::optional<Instant> rival_begun_;
-  std::optional<Duration> rival_took_;  // for all its pings
+  std::optional<Duration> rival_took_;  // the total time of the pings through the rival relay
   int rival_answers_ = 0;
   std::unique_ptr<rpc::PendingCall> present_ping_;
   std::unique_ptr<rpc::PendingCall> rival_ping_;

@@ -16,8 +16,8 @@
 namespace dogfs::nodes {
 namespace {
 
-// A server counts as silent after this multiple of the usual latency. The least is shorter than any
-// election, and the most lets a heartbeat arrive before its chunk server is suspect.
+// A server counts as unresponsive after this multiple of the usual latency. The minimum is shorter
+// than any election, and the maximum lets a heartbeat arrive before its chunk server is suspect.
 constexpr int kPatienceFactor = 4;
 constexpr Duration kPatienceMin = waits::kSilentLeader;
 constexpr Duration kPatienceMax = waits::kSearch;
@@ -74,7 +74,7 @@ struct Ways::Attempt {
   }
 };
 
-// Notes the progress of the call. False when it has ended, or has been silent for its limit.
+// Notes the progress of the call. False when it has ended, or has hit its idle timeout.
 bool Ways::Attempt::goes_on(const Ways& ways) {
   const Address& hop = relay ? *relay : request.to;
   if (const Instant last = call->moved(); last > moved) {
@@ -127,7 +127,7 @@ void Ways::Attempt::end_race(Ways& ways, bool served) {
   ways.env_.log().info("the route to the metadata server {} is slow; through {} it takes {} ms",
                        request.to.to_string(), over->rival().to_string(), to_ms(*round_trip));
   ways.begin_detour(request.to, over->rival());
-  // With the patience that the slow way has taught, that way would count as quick.
+  // Reset the usual latency, or the old slow route would count as fast enough.
   ways.usual_latency_ = *round_trip;
 }
 
@@ -222,7 +222,7 @@ Duration Ways::shortest_round_trip() const {
   return measured >= std::clamp<size_t>(helpers.size(), 1, 2) ? shortest : Duration::zero();
 }
 
-// Waits for the call to end. Returns an address when the call is to be given up for it.
+// Waits for the call to end. Returns an address if the call should be abandoned and resent there.
 Task<std::optional<Address>> Ways::watch(Attempt& attempt) {
   const Request& request = attempt.request;
   attempt.inquiry = inquiries_.find({.silent = request.to, .group = request.group});
@@ -243,7 +243,7 @@ Task<std::optional<Address>> Ways::watch(Attempt& attempt) {
     if (auto next = conclude(attempt)) {
       if (*next != request.to || !is_harmful_when_late(request.method) || attempt.call->withdraw())
         co_return next;
-      // The same server would get two copies. Later requests take the new way.
+      // Do not resend: the same server would get two copies. Later requests take the new route.
       while (attempt.goes_on(*this)) co_await attempt.ended.wait_until(attempt.deadline);
       break;
     }
@@ -252,7 +252,7 @@ Task<std::optional<Address>> Ways::watch(Attempt& attempt) {
   co_return std::nullopt;
 }
 
-// Leaves the inquiry when it shows that the way is sound, and the request only takes long.
+// Stops probing once the route proves healthy, and the request is merely slow.
 std::optional<Address> Ways::conclude(Attempt& attempt) {
   const Request& request = attempt.request;
   const Inquiry::Findings found = attempt.inquiry->advance();

@@ -1,7 +1,7 @@
 #pragma once
 // Ways: how a process reaches each metadata server, directly or through a relay (README.md). It
-// makes single attempts, watches them, and ends an attempt early when it has found a better way or
-// another leader. While servers answer in their usual time, it sends nothing but the requests.
+// makes single attempts, watches them, and ends an attempt early when it has found a better route
+// or another leader. While servers answer in their usual time, it sends nothing but the requests.
 // Owned by MetadataCalls; one thread; the rpc client outlives it.
 
 #include <cstddef>
@@ -31,14 +31,14 @@ class Ways {
     Address to;
     rpc::Method method{};
     Buffer message;
-    Duration limit{};                // of silence
-    std::optional<GroupId> group{};  // whose leader is meant; absent: this very server
+    Duration limit{};                // the idle timeout
+    std::optional<GroupId> group{};  // the group whose leader is wanted; absent: exactly `to`
     TransitTime* transit = nullptr;  // if given, runs while the request is in transit
   };
   struct Outcome {
     Result<rpc::Reply> reply;  // as of rpc::Client::call
     // After an error: where to send the request now. It is a new leader, or the same server, to
-    // which another way was found.
+    // which another route was found.
     std::optional<Address> next{};
     bool relayed = false;
     Duration transit{};  // the part of the attempt in which it made progress
@@ -50,7 +50,7 @@ class Ways {
 
   // One attempt: the request is sent at most once.
   Task<Outcome> call(Request request);
-  // For a request that changes nothing: repeats it once if another way was found.
+  // For a request that changes nothing: repeats it once if another route was found.
   Task<Result<rpc::Reply>> read(Request request);
 
   // The server through which requests to `server` go at present.
@@ -59,14 +59,14 @@ class Ways {
  private:
   struct Detour {
     Address relay;
-    std::unique_ptr<rpc::PendingCall> ping{};  // by the direct way
+    std::unique_ptr<rpc::PendingCall> ping{};  // tests the direct route
     Instant pinged{};
     Instant ping_ended{};
-    int quick_pings = 0;  // in a row
+    int quick_pings = 0;  // consecutive direct pings that were fast
   };
   struct Server {
     Instant heard{};
-    Instant next_search{};  // after a failed connection
+    Instant next_search{};  // the earliest next relay search after a failed connection
     std::optional<Detour> detour;
   };
   struct Attempt;
