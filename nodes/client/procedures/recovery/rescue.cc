@@ -46,7 +46,7 @@ class ShardedBlock {
 
   // Returns the block's bytes in this stripe.
   Result<std::string> read_stripe(uint64_t stripe, uint64_t length) {
-    std::map<uint32_t, std::string> cells;  // by shard
+    std::map<uint32_t, std::string> cells;  // the cells read, by shard index
     const uint32_t k = facts().shape.k;
     std::ranges::sort(readers_, {},
                       [](const auto& reader) { return reader.footer().facts.name.shard; });

@@ -17,14 +17,15 @@ namespace dogfs::procedures {
 
 // The shard and log files that belong to one block, going by their names.
 struct BlockFiles {
-  std::map<Generation, std::vector<std::string>, std::greater<>> shards;  // newest first
+  // Shard files, newest first.
+  std::map<Generation, std::vector<std::string>, std::greater<>> shards;
   std::vector<std::string> logs;  // replicas of records that were appended
   std::function<Result<StoredFile>(const std::string& path)> open;
 };
 
 struct RescuedBlock {
   BlockId block;
-  InodeId file;  // 0: not known
+  InodeId file;  // the file that the block was written for; 0 if unknown
   uint64_t file_offset = 0;
   uint64_t length = 0;
   std::vector<ec::ByteRange> missing;  // unrecoverable ranges of the block, in order

@@ -9,7 +9,7 @@
 namespace dogfs::procedures {
 
 struct StoredFile {
-  std::string name;  // without its directory
+  std::string name;  // the file name, without its directory
   uint64_t size = 0;
   // Returns fewer bytes at the end of the file, and after an error.
   std::function<std::string(uint64_t offset, size_t length)> read;
