@@ -25,7 +25,7 @@ class HttpExchange;
 enum class LoginWay : uint8_t { kS3, kRest, kSso, kSts, kMetrics };
 inline constexpr auto kLoginWayNames =
     std::to_array<std::string_view>({"s3", "rest", "sso", "sts", "metrics"});
-using LoginCounts = std::array<uint64_t, kLoginWayNames.size()>;  // by LoginWay
+using LoginCounts = std::array<uint64_t, kLoginWayNames.size()>;  // indexed by LoginWay
 
 // Whether the error means wrong credentials. Expired session credentials do not count as a guess.
 bool is_failed_login(const s3::Error& error);

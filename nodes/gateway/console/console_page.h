@@ -24,7 +24,7 @@ class ConsolePage {
     std::string_view text;
     std::string etag;
   };
-  std::map<std::string, Resource, std::less<>> resources_;  // by path
+  std::map<std::string, Resource, std::less<>> resources_;  // keyed by URL path
 };
 
 }  // namespace dogfs::nodes

@@ -31,7 +31,7 @@ class ObjectBody final : public ByteSource {
     std::optional<s3::Algorithm> checksum;
     std::optional<std::string> checksum_value;  // in base64; absent: it is only computed
     bool checksum_follows = false;              // the checksum comes in a trailer
-    bool chunked = false;                       // aws-chunked
+    bool chunked = false;                       // the body has the aws-chunked encoding
     std::optional<s3::ChunkSigning> signing;
     s3::FormBounds bounds;  // the length limits from a POST form's policy
   };

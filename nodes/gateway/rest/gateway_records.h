@@ -54,7 +54,7 @@ class GatewayRecords {
  private:
   class Locked;
 
-  std::map<std::string, RequestCounts> answered_;             // by operation
+  std::map<std::string, RequestCounts> answered_;             // keyed by operation name
   std::map<std::pair<std::string, int>, uint64_t> statuses_;  // counts by operation and HTTP status
   RequestTotals totals_;
   AuditTrail audit_;

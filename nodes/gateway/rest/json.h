@@ -15,7 +15,7 @@ namespace dogfs::nodes::rest {
 // {"name", "type", "bytes", "modified", "policy", "encryption"}, perhaps "encryption_key", and
 // "was" and "removed" for an entry of the trash.
 nlohmann::json entry_json(std::string_view name, const metadata::Attributes& attributes);
-// "2026-01-31T08:49:37Z".
+// Formats a time as "2026-01-31T08:49:37Z".
 std::string time_text(WallTime time);
 
 }  // namespace dogfs::nodes::rest

@@ -27,7 +27,7 @@ struct Right {
   // For a request that names a version, Access checks the action for versions in its place.
   std::string_view action;
   Subject subject = Subject::kNamed;
-  bool (*needed)(const S3Call& call) = nullptr;  // null: always
+  bool (*needed)(const S3Call& call) = nullptr;  // null: the right is always needed
 };
 
 // One S3 operation. Its lists are space-separated, and come in parts that operations can share.

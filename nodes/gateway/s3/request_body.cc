@@ -66,7 +66,7 @@ Done read_named_algorithm(const http::Headers& headers, ObjectBody::Expected& ou
 // up to two nodes for each tag.
 uint64_t document_memory(uint64_t bytes) {
   constexpr uint64_t kMarkMemory = 128;
-  constexpr uint64_t kMarkBytesMin = 5;  // "<a/>x"
+  constexpr uint64_t kMarkBytesMin = 5;  // the least bytes per tag, as in "<a/>x"
   return 4 * bytes + kMarkMemory * std::min<uint64_t>(bytes / kMarkBytesMin, s3::kXmlMarksMax);
 }
 

@@ -118,7 +118,7 @@ StsResult<StsRequest> read_key_session(StsAction action, const http::Query& para
   const bool of_role = action == StsAction::kAssumeRole;
   std::set<std::string_view> known = {"Action", "Version", "DurationSeconds", "Policy"};
   if (of_role) known.insert({"RoleArn", "RoleSessionName", "ExternalId", "SourceIdentity"});
-  if (value("PolicyArns") == "") known.insert("PolicyArns");  // an empty list
+  if (value("PolicyArns") == "") known.insert("PolicyArns");  // this is an empty list of ARNs
   TRY_VOID(check_names(parameters, std::move(known)));
   TRY(name, read_session_name(value("RoleSessionName").value_or("session")));
   TRY(seconds, read_duration(value("DurationSeconds"),

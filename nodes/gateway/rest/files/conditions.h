@@ -15,7 +15,7 @@ Result<metadata::ObjectConditions> conditions_of(const RestCall& call);
 // `etag` is absent where there is no file.
 bool conditions_hold(const RestCall& call, const std::optional<std::string>& etag);
 bool has_conditions(const RestCall& call);
-// Sets the status 412.
+// Builds the error for a failed precondition, and sets the HTTP status 412.
 Error failed_condition(RestCall& call, std::string_view path);
 // The error of a conditional write to an object.
 Error write_error(RestCall& call, const s3::Error& error, const ObjectRequest& request);
