@@ -51,7 +51,7 @@ Result<void> mark_silent(NodeId silent, Health& health) {
   const placement::Node* node = health.status.map.find(silent);
   const auto report = std::ranges::find(health.group.disks, silent, &proto::DiskReports::node);
   const bool reported = report != health.group.disks.end();
-  if (node == nullptr || (reported && report->dead)) return {};  // the leader knows more
+  if (node == nullptr || (reported && report->dead)) return {};  // already known as dead
   for (const DataPath& path : health.paths.all) {
     if (path.node != silent || path.state == DataPath::State::kSilent) continue;
     if (reported && path.works()) report->unchecked = true;
