@@ -46,7 +46,7 @@ class ChunkDirections {
   struct Server {
     Instant heard;
     std::string address;
-    std::vector<NodeId> awaited;  // sorted
+    std::vector<NodeId> awaited;  // the chunk servers that it wants to hear from, sorted
   };
 
   void refresh();

@@ -15,7 +15,7 @@ namespace dogfs::nodes {
 class ShardReports {
  public:
   struct Told {
-    uint64_t reports = 0;  // complete reports
+    uint64_t reports = 0;  // the number of complete shard reports
     uint64_t missing = 0;  // missing shards in the last complete report
     uint64_t unknown = 0;
   };

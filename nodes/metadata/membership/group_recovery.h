@@ -19,7 +19,7 @@ namespace dogfs::nodes {
 using DirectoryWork = std::function<Task<Result<void>>(Env&)>;
 
 struct SurvivingDirectory {
-  std::string name;  // for messages
+  std::string name;  // the directory's name in messages
   // Runs the work to its end, on an Env whose disk is this directory.
   std::function<Result<void>(const DirectoryWork&)> run;
 };

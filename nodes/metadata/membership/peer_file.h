@@ -16,7 +16,7 @@ using PeerAddresses = std::map<NodeId, Address>;
 
 // Returns no addresses if the file is missing or unreadable, since it is only a hint.
 Task<PeerAddresses> read_peer_file(Env& env);
-// Durable when it returns.
+// Saves the members' addresses, which are durable when this returns.
 Task<Result<void>> write_peer_file(Env& env, PeerAddresses addresses);
 
 }  // namespace dogfs::nodes

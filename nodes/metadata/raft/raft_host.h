@@ -286,7 +286,7 @@ class RaftHost {
   Event snapshot_wanted_;
   std::shared_ptr<Arrival> arrival_;                        // a piece that snapshot_loop() takes
   std::unique_ptr<Incoming> incoming_;                      // a snapshot being received
-  std::shared_ptr<ReplicatedState::Restoring> installing_;  // complete, for Output::restore
+  std::shared_ptr<ReplicatedState::Restoring> installing_;  // a complete snapshot to restore
   uint64_t installing_bytes_ = 0;           // the file size of the snapshot being installed
   std::optional<Inheritance> inheritance_;  // a split-off state, waiting for snapshot_loop()
 

@@ -199,7 +199,7 @@ void RaftHost::drop_state(LogIndex absent_at) {
 
 // One rename replaces the snapshot. After a crash the log finds the snapshot or the tombstone.
 Task<Result<void>> RaftHost::write_tombstone() {
-  incoming_ = nullptr;  // as in write_snapshot()
+  incoming_ = nullptr;  // this overwrites a half-received snapshot
   CO_TRY(writer, co_await wal::SnapshotWriter::begin(env_, parts_.snapshots, applied_, ""));
   CO_TRY_VOID(co_await writer->publish());
   hibernation_ = Hibernation::kDropped;
@@ -247,7 +247,7 @@ void RaftHost::inherit(std::unique_ptr<ReplicatedState> state, raft::SnapshotMet
 Task<Result<void>> RaftHost::take_inheritance() {
   const raft::SnapshotMeta birth = inheritance_->birth;
   if (!core_->last().index) {
-    incoming_ = nullptr;  // as in write_snapshot()
+    incoming_ = nullptr;  // this overwrites a half-received snapshot
     CO_TRY_VOID(co_await write_pieces(inheritance_->state->freeze(), birth.last.index,
                                       raft::encode_snapshot_meta(birth)));
     CO_TRY_VOID(co_await install(birth.last.index, raft::Inherit{birth}));

@@ -31,7 +31,7 @@ namespace dogfs::nodes {
 
 struct MetadataPeer {
   NodeId node;
-  std::string name;  // "meta-2"
+  std::string name;  // such as "meta-2"
   Address address;   // the address at which other servers reach it
 };
 
@@ -130,7 +130,7 @@ class RaftServer {
   const std::function<Result<void>()> founded_;
   std::function<Task<>()> gate_;
   std::optional<Error> ended_;
-  Event over_;                       // ended_ is set
+  Event over_;                       // signalled when ended_ is set
   std::vector<raft::Message> late_;  // messages to deliver a second time; simulator only
   bool sets_aside_ = false;
   bool begins_anew_ = false;

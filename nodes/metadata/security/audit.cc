@@ -66,7 +66,7 @@ struct AuditSubject {
     if constexpr (requires { op.to.name; }) return of_object(op.to.name);
     if constexpr (requires { op.bucket; }) return of_object({.bucket = op.bucket, .key = {}});
     if constexpr (requires { op.path; }) return std::pair(op.path, std::string());
-    if constexpr (requires { op.epoch; }) return std::nullopt;  // within an upload
+    if constexpr (requires { op.epoch; }) return std::nullopt;  // a step of an upload
     return std::pair(std::string("/"), std::string());
   }
 };

@@ -9,7 +9,7 @@
 
 namespace dogfs::nodes::rights {
 
-// The sets that the table names.
+// The sets of roles that the table of operations names.
 inline constexpr trust::Roles kNone{};  // for operations that only the leader itself proposes
 inline constexpr trust::Roles kChunk = trust::Role::kChunk;
 inline constexpr trust::Roles kAdmins = trust::Role::kAdmin;
