@@ -31,7 +31,7 @@ struct MountParts {
   MountCounts counts = {};
   MountClock clock{env};
   std::optional<metadata::Asker> user = {};  // the user whose permissions the cluster checks
-  Nursery* background = nullptr;             // while FileSystem::run() runs
+  Nursery* background = nullptr;             // set only while FileSystem::run() is active
   uint32_t cluster_version = 0;              // as in InodeFound, when the mount last asked
 
   // Whether this is an ordinary user's mount, where the cluster checks modes and not the kernel.

@@ -64,7 +64,7 @@ struct HandleRecord {
   HandleNumber handle = 0;
   metadata::FileHandle file;
   InodeId directory;
-  std::array<char, limits::kNameBytesMax + 1> name = {};  // ends with a zero
+  std::array<char, limits::kNameBytesMax + 1> name = {};  // NUL-terminated
   OpenMode mode;
   uint32_t uid = 0;
   uint64_t writer = 0;  // as in WriteInode

@@ -89,7 +89,7 @@ struct OpenState {
 struct FileDescription {
   InodePointer inode;
   OpenMode mode;
-  uint32_t uid = 0;  // who has opened it
+  uint32_t uid = 0;  // the user who opened the file
   bool has_lost_locks = false;
 
   OpenState& state() const { return *inode->open; }

@@ -39,7 +39,7 @@ struct Stat {
   uint64_t inode = 0;  // st_ino, below 2^53 (translation/inode_numbers.h)
   bool is_directory = false;
   metadata::FileType type = metadata::FileType::kRegular;
-  uint32_t mode = 0;  // 12 bits
+  uint32_t mode = 0;  // the 12 permission bits
   uint32_t links = 0;
   uint32_t uid = 0;
   uint32_t gid = 0;
