@@ -35,7 +35,7 @@ namespace dogfs::nodes {
 class ServerHealth;
 
 struct BlockBytes {
-  std::vector<Buffer> pieces;  // in order
+  std::vector<Buffer> pieces;  // the bytes read, in order
   uint64_t rebuilt_bytes = 0;
 };
 

@@ -241,7 +241,7 @@ std::vector<ShardSender*> BlockWriter::laggards(Instant since, Duration patience
 }
 
 void BlockWriter::give_up_laggards(Instant since) {
-  if (move_) return;  // move_late() comes first
+  if (move_) return;  // try spare servers before giving up on a slow server
   for (ShardSender* sender : laggards(since, lag_))
     sender->give_up_laggard({Code::kUnavailable, "it held the others up"});
 }

@@ -126,7 +126,7 @@ class BlockWriter {
   const Instant begun_ = env_.now();
   Instant ended_at_;
   bool ended_ = false;
-  MoveShards move_;  // empty once it was called
+  MoveShards move_;  // emptied after its one call
   size_t moved_ = 0;
 };
 

@@ -35,7 +35,7 @@ class KeyUses {
   // Null: no use is known.
   const Use* find(std::string_view access_key) const;
 
-  // Counts the changes.
+  // A counter that rises with each change of the table.
   uint64_t version() const { return version_; }
   // A line "KEY SECONDS WAY" for each use that was taken after that version.
   std::string text(uint64_t after = 0) const;

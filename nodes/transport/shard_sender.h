@@ -131,7 +131,7 @@ class ShardSender {
   State state_ = State::kSending;
   Error failure_{Code::kUnavailable, "not begun"};
   chunk::ShardChecksum checksum_;
-  std::deque<chunk::CheckedBytes> cells_;  // not sent yet
+  std::deque<chunk::CheckedBytes> cells_;  // cells that are not sent yet
   uint64_t upload_ = 0;
   uint64_t sent_ = 0;
   size_t queued_bytes_ = 0;
@@ -139,7 +139,7 @@ class ShardSender {
   std::optional<Error> write_failure_;
   std::optional<uint64_t> block_length_;  // set once all cells were pushed
   Instant last_progress_;
-  std::vector<const rpc::PendingCall*> calls_;  // in flight
+  std::vector<const rpc::PendingCall*> calls_;  // the calls in flight
   Instant durable_at_ = kNever;
 };
 
