@@ -24,7 +24,7 @@ GarbageBlock garbage_of(BlockId id, const BlockRow& row, const OutboxRow& waitin
 void collect_garbage(const Tables& tables, Slot slot, BlockId after, size_t limit,
                      std::vector<GarbageBlock>& out) {
   const std::string from = key::outbox(slot, OutboxKind::kGarbage, after.value + 1);
-  for (auto at = tables.rows().seek(from); at.valid() && out.size() < limit; at.next()) {
+  for (auto at = tables.local().tree().seek(from); at.valid() && out.size() < limit; at.next()) {
     const auto parsed = key::parse(at.key());
     if (slot_of(InodeId(parsed->id)) != slot || parsed->tag != Tag::kOutbox) return;
     if (key::outbox_kind_of(parsed->tail) != OutboxKind::kGarbage) return;
@@ -38,7 +38,7 @@ void collect_garbage(const Tables& tables, Slot slot, BlockId after, size_t limi
 std::vector<OpenUpload> StateMachine::uploads(FileHandle after, size_t limit) const {
   std::vector<OpenUpload> out;
   if (tables_->settings().importing) return out;
-  const auto& all = tables_->uploads();
+  const auto& all = tables_->local().leases().uploads();
   for (auto at = all.upper_bound(after); at != all.end() && out.size() < limit; ++at) {
     out.push_back(at->second);
   }
@@ -48,7 +48,7 @@ std::vector<OpenUpload> StateMachine::uploads(FileHandle after, size_t limit) co
 std::vector<FormerBlock> StateMachine::formers(BlockId after, size_t limit) const {
   std::vector<FormerBlock> out;
   if (tables_->settings().importing) return out;
-  const auto& all = tables_->formers();
+  const auto& all = tables_->local().work().formers();
   for (auto at = all.upper_bound(after); at != all.end() && out.size() < limit; ++at) {
     const auto row = tables_->block(*at);
     for (const FormerRow& former : row->append->former) {
@@ -66,7 +66,7 @@ std::vector<FormerBlock> StateMachine::formers(BlockId after, size_t limit) cons
 std::vector<AppendBlock> StateMachine::append_blocks(BlockId after, size_t limit) const {
   std::vector<AppendBlock> out;
   if (tables_->settings().importing) return out;
-  const auto& all = tables_->appends();
+  const auto& all = tables_->local().work().appends();
   for (auto at = all.upper_bound(after); at != all.end() && out.size() < limit; ++at) {
     const auto row = tables_->block(*at);
     AppendBlock& one = out.emplace_back();
@@ -87,7 +87,7 @@ std::vector<AppendBlock> StateMachine::append_blocks(BlockId after, size_t limit
 
 std::vector<OpenSession> StateMachine::sessions(ClientId after, size_t limit) const {
   std::vector<OpenSession> out;
-  const auto& all = tables_->sessions();
+  const auto& all = tables_->local().leases().sessions();
   for (auto at = all.upper_bound(after); at != all.end() && out.size() < limit; ++at) {
     out.push_back({.client = at->first, .epoch = at->second.epoch});
   }
@@ -97,7 +97,7 @@ std::vector<OpenSession> StateMachine::sessions(ClientId after, size_t limit) co
 std::vector<GarbageBlock> StateMachine::garbage(BlockId after, size_t limit) const {
   std::vector<GarbageBlock> out;
   if (tables_->settings().importing) return out;
-  const auto& slots = tables_->garbage_slots();
+  const auto& slots = tables_->local().work().garbage_slots();
   for (auto at = slots.lower_bound(slot_of(after)); at != slots.end() && out.size() < limit; ++at) {
     const bool first = at->first == slot_of(after);
     collect_garbage(*tables_, at->first, first ? after : BlockId(0), limit, out);

@@ -9,7 +9,9 @@
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/partition/steps.h"
 #include "core/namespace/state_machine.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/row_check.h"
 #include "core/namespace/store/tables.h"
 #include "core/namespace/store/trash_names.h"
 
@@ -32,12 +34,12 @@ bool is_of_root_group(const Operation& operation) {
                    RecordBackupRun>(operation);
 }
 
-// A client may have heard of a larger inline size than this group has yet.
-Response execute_unless_limit_changes(Tables& tables, const EntryContext& entry,
+// A client may have heard of a larger inline size than this group has yet. `own` are the group's
+// tables, which differ from `tables` in a transaction.
+Response execute_unless_limit_changes(Tables& tables, const Tables& own, const EntryContext& entry,
                                       const Command& command) {
   Response response = execute_command(tables, entry, command);
-  if (!response && response.error().is(Code::kTooLarge))
-    require_readable(tables.local(), key::tunables());
+  if (!response && response.error().is(Code::kTooLarge)) require_readable(own, key::tunables());
   return response;
 }
 
@@ -64,7 +66,7 @@ std::optional<Hindrance> run_jointly(const Tables& tables, EntryContext entry,
   out.order = entry.order = std::max(entry.order, sources.latest_order() + 1);
   return hindrance_of([&] {
     require_readable(tables, key::settings());
-    out.response = execute_unless_limit_changes(view.tables(), entry, command);
+    out.response = execute_unless_limit_changes(view.tables(), tables, entry, command);
     out.writes = distribute(view);
     if (out.needed != nullptr) *out.needed = sources.used();
   });
@@ -72,7 +74,7 @@ std::optional<Hindrance> run_jointly(const Tables& tables, EntryContext entry,
 
 Result<> check_read_sets(const Transaction& transaction) {
   for (const ReadSet& read_set : transaction.read_sets)
-    for (const auto& [key, value] : read_set.rows) TRY_VOID(Tables::check(key, value));
+    for (const auto& [key, value] : read_set.rows) TRY_VOID(check_stored_row(key, value));
   return {};
 }
 
@@ -80,9 +82,10 @@ Result<> check_read_sets(const Transaction& transaction) {
 void forget_counted_cut(Tables& tables, const Operation& operation) {
   const auto* counted = std::get_if<CountLiveBytes>(&operation);
   if (counted == nullptr) return;
-  const RewriteIndex::Queue& cuts = tables.rewrites().queue(RewriteReason::kCut);
+  const RewriteIndex::Queue& cuts = tables.local().rewrites().queue(RewriteReason::kCut);
   const auto cut = cuts.find({0, counted->block.value});
-  if (cut != cuts.end() && cut->second.file == counted->file) tables.note_cut(counted->block, {});
+  if (cut != cuts.end() && cut->second.file == counted->file)
+    tables.store().note_cut(counted->block, {});
 }
 
 Response decide(Tables& tables, const EntryContext& entry, const Command& command) {
@@ -99,12 +102,13 @@ Response decide(Tables& tables, const EntryContext& entry, const Command& comman
                   "{} changes too many rows of another metadata group at once; do it in parts",
                   operation_name(command.operation));
   }
-  tables.install(done.writes.own);
+  tables.store().install(done.writes.own);
   if (done.response) forget_counted_cut(tables, command.operation);
   raise_order(tables, entry.index, done.order);
-  if (tables.shares_work()) raise_stamp_clock(tables, done.clock);
+  if (shares_work(tables)) raise_stamp_clock(tables, done.clock);
   if (!done.writes.others.empty())
-    tables.put_row(key::decision(transaction.id), pack(DecisionRow{std::move(done.writes.others)}));
+    tables.store().put_row(key::decision(transaction.id),
+                           pack(DecisionRow{std::move(done.writes.others)}));
   return std::move(done.response);
 }
 
@@ -112,7 +116,7 @@ Response decide(Tables& tables, const EntryContext& entry, const Command& comman
 
 Response execute_in_group(Tables& tables, EntryContext entry, const Command& command) {
   const Operation& operation = command.operation;
-  const bool root = tables.group().slots.group() == kRootGroup;
+  const bool root = tables.local().slots().group() == kRootGroup;
   if (is_of_root_group(operation) && !root) return Elsewhere{};
   if (is_of_root_group(operation) ||
       is_one_of<StepGroup, StepTreeSnapshots, ExpireSession, FollowImport, EvictMount>(operation))
@@ -123,12 +127,12 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
                 "the cluster has several metadata groups; import into a new cluster, and split "
                 "that afterwards");
   if (command.client && !command.route) return fail(needs_route());
-  entry.order = entry.index.value + tables.group().order_offset;
+  entry.order = entry.index.value + tables.local().group().order_offset;
   if (!command.transaction.empty()) return decide(tables, entry, command);
 
   Response response;
-  const auto hindrance =
-      write_alone(tables, [&] { response = execute_unless_limit_changes(tables, entry, command); });
+  const auto hindrance = write_alone(
+      tables, [&] { response = execute_unless_limit_changes(tables, tables, entry, command); });
   if (!hindrance) return response;
   if (hindrance->elsewhere && command.route && command.route->referrals < Route::kReferralsMax)
     return *hindrance->elsewhere;
@@ -138,7 +142,7 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
 std::optional<Hindrance> rehearse(const StateMachine& machine, const Command& command,
                                   const Transaction& transaction, std::vector<ReadSet>* needed) {
   EntryContext entry = context_of(machine.applied().next(), command);
-  entry.order = entry.index.value + machine.tables().group().order_offset;
+  entry.order = entry.index.value + machine.tables().local().group().order_offset;
   Rehearsal rehearsal;
   rehearsal.needed = needed;
   return run_jointly(machine.tables(), entry, command, transaction, rehearsal);

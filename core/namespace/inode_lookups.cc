@@ -31,8 +31,8 @@ Result<Inspected> inspect_directory(const Tables& tables, const Asker* asker,
   if (!tables.directory(id) || above.back() != kRootDirectory) return Inspected{{Obstacle::kStale}};
   std::string path;
   for (size_t i = above.size() - 1; i-- > 0;) {
-    const auto last = tables.name_of_directory(above[i]);
-    if (!last && !tables.local().rows().find(key::directory(above[i])))
+    const auto last = tables.unguarded().name_of_directory(above[i]);
+    if (!last && !tables.local().tree().find(key::directory(above[i])))
       return fail(Code::kUnavailable, "the metadata groups are being split; try again");
     if (!last) return Inspected{{Obstacle::kStale}};
     path.append("/").append(*last);

@@ -121,7 +121,9 @@ Result<Listing> StateMachine::list(const ListQuery& query, const Asker* asker) c
     out.more = out.entries.size() == limit || extra > kExtraBytesMax;
     if (out.more) break;
     last = entry->name;
-    if (tables_->packs() && entry->dentry.id == tables_->packs()) continue;
+    if (tables_->unguarded().usage().packs() &&
+        entry->dentry.id == tables_->unguarded().usage().packs())
+      continue;
     out.entries.push_back(
         {std::move(entry->name), attributes_of(*tables_, entry->dentry, layout, target.level() + 1,
                                                static_cast<bool>(query.directory))});
@@ -142,7 +144,7 @@ Result<DirectoryUse> StateMachine::use(std::string_view path, const Asker* asker
     return fail(Code::kNotFound, "there is no file or directory {}", shown(path));
   }
   if (target.entry->kind == EntryKind::kFile) {
-    return DirectoryUse{.use = tables_->use_of(*target.entry), .quota = {}};
+    return DirectoryUse{.use = use_of(*tables_, *target.entry), .quota = {}};
   }
   Use sum = tables_->use(target.entry->id);
   sum.plain = sum.links = sum.unfinished = 0;  // the shares of groups do not carry these

@@ -14,6 +14,7 @@
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/state_machine.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -97,16 +98,16 @@ struct QueryAnswerer {
   QueryResponse operator()(const StatusQuery&) {
     return ClusterStatus{.settings = machine.settings_in_force(),
                          .counters = machine.counters(),
-                         .file_bytes = tables.own_use(kRootDirectory).bytes,
+                         .file_bytes = tables.unguarded().usage().below(kRootDirectory).bytes,
                          .map_version = machine.cluster_map().version(),
-                         .space = tables.space()};
+                         .space = tables.unguarded().space()};
   }
 };
 
 }  // namespace
 
 QueryResponse StateMachine::answer(const Query& query, const Asker* asked_by) const {
-  if (!tables_->created()) {
+  if (!is_created(*tables_)) {
     return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
   }
   const bool of_cluster = std::holds_alternative<SchedulesQuery>(query) ||

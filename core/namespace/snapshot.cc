@@ -37,16 +37,17 @@ struct Snapshot::Rows {
 };
 
 Snapshot StateMachine::freeze() {
-  BTreeView rows = tables_->freeze();
+  BTreeView rows = tables_->store().freeze();
   if (MUTANT("M15")) rows = without_sessions(rows);
   Snapshot snapshot;
   snapshot.applied_ = applied_;
-  snapshot.rows_ = std::make_shared<const Snapshot::Rows>(std::move(rows), tables_->group().slots);
+  snapshot.rows_ =
+      std::make_shared<const Snapshot::Rows>(std::move(rows), tables_->local().slots());
   return snapshot;
 }
 
 std::optional<Snapshot> StateMachine::take_split() {
-  auto rows = std::exchange(tables_->split_off(), std::nullopt);
+  auto rows = std::exchange(tables_->store().split_off(), std::nullopt);
   if (!rows) return std::nullopt;
   Snapshot snapshot;
   snapshot.applied_ = applied_;
@@ -119,19 +120,19 @@ Result<> StateMachine::Restore::add(std::string_view piece) {
     if (!in.ok()) break;
     if (key <= last_key_) return fail(Code::kCorrupt, "snapshot rows are out of order");
     last_key_ = key;
-    TRY_VOID(tables_->restore(key, value));
+    TRY_VOID(tables_->store().restore(key, value));
   }
   if (!in.ok()) return fail(Code::kCorrupt, "a snapshot piece of {} bytes is cut", piece.size());
   return {};
 }
 
 Result<> StateMachine::Restore::complete() {
-  const BTreeView& rows = tables_->rows();
+  const BTreeView& rows = tables_->local().tree();
   if (!started_ || rows.size() != rows_expected_ || rows.digest() != digest_expected_) {
     return fail(Code::kCorrupt, "a snapshot of {} rows came with {}", rows_expected_, rows.size());
   }
-  tables_->finish_restore();
-  tables_->journal().advance(applied_);
+  tables_->store().finish_restore();
+  tables_->store().journal().advance(applied_);
   complete_ = true;
   return {};
 }

@@ -47,6 +47,7 @@
 #include "core/namespace/rules/tree/pins.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -90,16 +91,16 @@ class AddressWriter {
 
 Response respond(Tables& tables, LogIndex index, const Command& command) {
   const bool create = std::holds_alternative<CreateCluster>(command.operation);
-  if (!tables.created() && !create) {
+  if (!is_created(tables) && !create) {
     return fail(Code::kUnavailable, "the cluster is still being created; try again in a moment");
   }
-  const uint32_t version = tables.created() ? tables.settings().settings.cluster_version : 0;
+  const uint32_t version = is_created(tables) ? tables.settings().settings.cluster_version : 0;
   const auto execute = [&]() -> Response {
     TRY_VOID(check_version(command, version));
     TRY_VOID(check_not_importing(tables, command.operation));
     const EntryContext entry = context_of(index, command);
-    return tables.partitioned() ? execute_in_group(tables, entry, command)
-                                : execute_command(tables, entry, command);
+    return tables.local().partitioned() ? execute_in_group(tables, entry, command)
+                                        : execute_command(tables, entry, command);
   };
   if (!leader_operation(command.operation)) return apply_once(tables, command, execute);
   if (command.client) {
@@ -130,7 +131,7 @@ Response execute_command(Tables& tables, const EntryContext& entry, const Comman
 StateMachine::StateMachine() : tables_(std::make_unique<Tables>()) {}
 StateMachine::StateMachine(Tables tables, LogIndex applied)
     : tables_(std::make_unique<Tables>(std::move(tables))), applied_(applied) {
-  tables_->journal().advance(applied);
+  tables_->store().journal().advance(applied);
 }
 StateMachine::~StateMachine() = default;
 StateMachine::StateMachine(StateMachine&&) noexcept = default;
@@ -139,7 +140,7 @@ StateMachine& StateMachine::operator=(StateMachine&&) noexcept = default;
 Response StateMachine::apply(LogIndex index, const Command& command) {
   skip(index);
   Response response = respond(*tables_, index, command);
-  tables_->journal().advance(index);  // a split makes new tables
+  tables_->store().journal().advance(index);  // a split makes new tables
   AddressWriter addresses(tables_->map());
   if (response) std::visit([&](auto& reply) { reply.describe(addresses); }, *response);
   return response;
@@ -148,19 +149,19 @@ Response StateMachine::apply(LogIndex index, const Command& command) {
 void StateMachine::skip(LogIndex index) {
   CHECK(index > applied_, "entry {} applied after {}", index, applied_);
   applied_ = index;
-  tables_->journal().advance(index);
+  tables_->store().journal().advance(index);
 }
 
 uint64_t StateMachine::digest() const {
-  return Digest().add(applied_.value).add(tables_->rows().digest()).value();
+  return Digest().add(applied_.value).add(tables_->unguarded().tree().digest()).value();
 }
 
 const placement::ClusterMap& StateMachine::cluster_map() const { return tables_->map(); }
 const ClusterSettings& StateMachine::settings() const { return tables_->settings().settings; }
-Counters StateMachine::counters() const { return tables_->counters(); }
+Counters StateMachine::counters() const { return tables_->unguarded().counters(); }
 bool StateMachine::removal_pending() const {
   return !tables_->settings().importing &&
-         (!tables_->removals().empty() || tables_->next_directory_to_sweep({}));
+         (!tables_->backlog().removals.empty() || tables_->local().next_directory_to_sweep({}));
 }
 
 bool StateMachine::old_versions_pending() const {

@@ -14,7 +14,7 @@ constexpr size_t kOthersMax = 32;
 BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
                      const metadata::RowBudget& budget, const VisitBlock& visit, BlockId last) {
   if (after >= last) return {};
-  const auto& all = state.tables().rows();
+  const auto& all = state.tables().local().tree();
   const BlockId first = after;
   size_t others = 0;  // one after the other that are of no block
   for (auto at = all.seek(metadata::key::block(BlockId(after.value + 1))); at.valid();) {
@@ -44,7 +44,7 @@ bool is_unused_pack(const metadata::StateMachine& state, BlockId block,
                     const metadata::BlockRow& row) {
   namespace key = metadata::key;
   if (!row.pack || !row.unsealed()) return false;
-  for (auto at = state.tables().rows().seek(key::referrer(block, InodeId())); at.valid();
+  for (auto at = state.tables().local().tree().seek(key::referrer(block, InodeId())); at.valid();
        at.next()) {
     const auto parsed = key::parse(at.key());
     if (!parsed || parsed->id != block.value || parsed->tag != metadata::Tag::kReferrer) break;

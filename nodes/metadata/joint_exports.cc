@@ -2,6 +2,7 @@
 
 #include "core/base/coding.h"
 #include "core/base/mutation.h"
+#include "core/namespace/store/access/features.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/group_replica.h"
@@ -35,11 +36,11 @@ Task<Result<FrozenGroups>> JointExports::freeze_by_locks() {
 // Locks tell a group's stamp clock. That is its trash clock only until groups share their work, so
 // an export that meets this upgrade freezes again.
 Task<Result<FrozenGroups>> JointExports::freeze() {
-  const auto shares_work = [this] { return root_.group.state().tables().shares_work(); };
-  if (!shares_work()) {
+  const auto is_shared = [this] { return shares_work(root_.group.state().tables()); };
+  if (!is_shared()) {
     auto frozen = co_await freeze_by_locks();
     // Mutant M525: it keeps the stamp clocks.
-    if (!frozen || !shares_work() || MUTANT("M525")) co_return frozen;
+    if (!frozen || !is_shared() || MUTANT("M525")) co_return frozen;
   }
   co_return co_await root_.reader.freeze();
 }

@@ -8,6 +8,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/partition/credits.h"
 #include "core/namespace/partition/row_locks.h"
+#include "core/namespace/store/groups/group_credits.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/shared_settings.h"
 #include "core/namespace/store/tables.h"
@@ -19,10 +20,10 @@ namespace {
 class AloneGuard final : public RowGuard {
  public:
   AloneGuard(const Tables& tables, bool stale)
-      : tables_(tables), slots_(tables.group().slots), stale_(stale) {
-    tables_.set_guard(this);
+      : tables_(tables), slots_(tables.local().slots()), stale_(stale) {
+    tables_.store().set_guard(this);
   }
-  ~AloneGuard() override { tables_.set_guard(nullptr); }
+  ~AloneGuard() override { tables_.store().set_guard(nullptr); }
   AloneGuard(const AloneGuard&) = delete;
   AloneGuard& operator=(const AloneGuard&) = delete;
 
@@ -35,7 +36,7 @@ class AloneGuard final : public RowGuard {
     const Slot owner = owning_slot(*parsed, shared);
     if (slots_.contains(owner)) return note_own(*parsed, key);
     // Mutant M311: a row that a group lacks is taken not to exist.
-    if (!tables_.rows().find(key) && !MUTANT("M311")) refer(*parsed, owner);
+    if (!tables_.unguarded().tree().find(key) && !MUTANT("M311")) refer(*parsed, owner);
   }
 
   void read_first(const KeyInterval& keys, SlotRange slots) override {
@@ -46,8 +47,8 @@ class AloneGuard final : public RowGuard {
       refer(where, Slot(slots.first));
     }
     at_home_ = true;
-    if (stale_ || tables_.locks().empty()) return;
-    const Cursor first = tables_.rows().seek(keys.begin);
+    if (stale_ || tables_.unguarded().groups().locks().empty()) return;
+    const Cursor first = tables_.unguarded().tree().seek(keys.begin);
     const bool found = first.valid() && first.key() < keys.end;
     require_readable(tables_, keys.begin, found ? std::string(first.key()) + '\0' : keys.end);
   }
@@ -55,13 +56,13 @@ class AloneGuard final : public RowGuard {
   void read_sum(InodeId directory) override {
     read(key::directory(directory));
     // Mutant M312: a group takes its own part of a sum for the whole.
-    if (tables_.shared(directory) != nullptr && !MUTANT("M312")) hinder({});
+    if (tables_.unguarded().shared(directory) != nullptr && !MUTANT("M312")) hinder({});
     if (!stale_) require_sum_readable(tables_, directory);
   }
 
   void read_facts(FileHandle file) override {
     read(key::file(file));
-    if (tables_.shared(file)) hinder({});
+    if (tables_.unguarded().shared(file)) hinder({});
   }
 
   void read_backlog() override {}
@@ -72,26 +73,29 @@ class AloneGuard final : public RowGuard {
     at_home_ = true;
     const auto [known, is_new] = undo_.try_emplace(key);
     if (resized_in) known->second.resized_in = resized_in;
-    if (is_new) known->second.value = tables_.rows().find(key);
+    if (is_new) known->second.value = tables_.unguarded().tree().find(key);
   }
 
   void link(const DentryRow& entry) override {
     const bool is_file = entry.kind == EntryKind::kFile;
     read(is_file ? key::file(entry.file()) : key::directory(entry.id));
-    if (is_file ? tables_.shared(entry.file()).has_value() : tables_.shared(entry.id) != nullptr)
+    if (is_file ? tables_.unguarded().shared(entry.file()).has_value()
+                : tables_.unguarded().shared(entry.id) != nullptr)
       hinder({});
   }
 
   void count(InodeId directory) override {
     counted_locked_ |= is_sum_locked(tables_, directory);
-    if (tables_.lends(directory)) uses_before_.try_emplace(directory, tables_.own_use(directory));
+    if (tables_.unguarded().lends(directory))
+      uses_before_.try_emplace(directory, tables_.unguarded().usage().below(directory));
   }
   void give_out(uint64_t, Tag) override {}
 
   // All growth is paid for, also growth that no quota may refuse.
   void spend_credits(Tables& tables) const {
     for (const auto& [directory, before] : uses_before_)
-      if (!tables.spend_credit(directory, growth_between(before, tables.own_use(directory))))
+      if (!spend_credit(tables, directory,
+                        growth_between(before, tables.unguarded().usage().below(directory))))
         hinder({});
   }
 
@@ -102,8 +106,8 @@ class AloneGuard final : public RowGuard {
       if (key::tag_of(key) == Tag::kSettings) {
         require_readable(tables_, key::tunables());
         if (differ_in_shared(*decode<SettingsRow>(*before.value), tables_.settings())) hinder({});
-      } else if (!tables_.locks().empty()) {
-        const auto row = before.value ? *before.value : tables_.rows().find(key);
+      } else if (!tables_.unguarded().groups().locks().empty()) {
+        const auto row = before.value ? *before.value : tables_.unguarded().tree().find(key);
         require_writable(tables_, keys_to_lock(key, row));
       }
     }
@@ -124,7 +128,7 @@ class AloneGuard final : public RowGuard {
   };
 
   const SharedDirectory* mark_of(const key::Parsed& key) const {
-    return is_name_key(key) ? tables_.shared(InodeId(key.id)) : nullptr;
+    return is_name_key(key) ? tables_.unguarded().shared(InodeId(key.id)) : nullptr;
   }
 
   // No other group holds the row.
@@ -134,8 +138,8 @@ class AloneGuard final : public RowGuard {
     if (shared != nullptr && shared->no_old_versions.value && key.tail == kOldVersions)
       return false;
     if (!slots_.contains(owning_slot(key, shared))) return false;
-    if (key.tag == Tag::kDirectory) return tables_.shared(InodeId(key.id)) == nullptr;
-    return key.tag != Tag::kFile || !tables_.shared(file_in(key));
+    if (key.tag == Tag::kDirectory) return tables_.unguarded().shared(InodeId(key.id)) == nullptr;
+    return key.tag != Tag::kFile || !tables_.unguarded().shared(file_in(key));
   }
 
   // Notes that the operation used a row of this group. A path that only passes through shared
@@ -149,8 +153,9 @@ class AloneGuard final : public RowGuard {
   }
 
   bool leads_to_shared(const std::string& name) const {
-    const auto bytes = tables_.rows().find(name);
-    return bytes && tables_.shared(decode_dentry(*bytes, InodeId(key::id_of(name)))->id) != nullptr;
+    const auto bytes = tables_.unguarded().tree().find(name);
+    return bytes && tables_.unguarded().shared(
+                        decode_dentry(*bytes, InodeId(key::id_of(name)))->id) != nullptr;
   }
 
   [[noreturn]] void refer(const key::Parsed& key, Slot owner) const {
@@ -159,8 +164,9 @@ class AloneGuard final : public RowGuard {
     Elsewhere elsewhere{.slot = owner.value, .directory = {}};
     if (is_name_key(key)) {
       const InodeId directory(key.id);
-      const SlotRange names = slots_of_names(directory, tables_.shared(directory));
-      elsewhere = {owner.value, directory, tables_.depth(directory), names.first, names.last};
+      const SlotRange names = slots_of_names(directory, tables_.unguarded().shared(directory));
+      elsewhere = {owner.value, directory, tables_.unguarded().usage().depth(directory),
+                   names.first, names.last};
     }
     hinder({.elsewhere = elsewhere});
   }
@@ -180,13 +186,13 @@ class AloneGuard final : public RowGuard {
 std::optional<Hindrance> write_alone(Tables& tables, const std::function<void()>& work) {
   AloneGuard guard(tables, false);
   auto hindrance = hindrance_of([&] {
-    if (!tables.locks().empty()) require_readable(tables, key::settings());
+    if (!tables.unguarded().groups().locks().empty()) require_readable(tables, key::settings());
     work();
     guard.spend_credits(tables);
     guard.check_writes();
   });
-  tables.set_guard(nullptr);
-  if (hindrance) tables.install(guard.take_undo());
+  tables.store().set_guard(nullptr);
+  if (hindrance) tables.store().install(guard.take_undo());
   return hindrance;
 }
 

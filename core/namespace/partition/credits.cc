@@ -7,14 +7,16 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/partition/hindrance.h"
 #include "core/namespace/partition/joint_view.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/groups/group_credits.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
 namespace {
 
 Quota quota_of(const Tables& tables, InodeId directory) {
-  const auto found = tables.quotas().find(directory);
-  return found == tables.quotas().end() ? Quota() : found->second;
+  const auto found = tables.unguarded().usage().quotas().find(directory);
+  return found == tables.unguarded().usage().quotas().end() ? Quota() : found->second;
 }
 
 Credit room_under(const Tables& tables, InodeId directory) {
@@ -48,18 +50,19 @@ std::vector<GroupId> other_borrowers(const Sources& sources, InodeId directory, 
 // `in_need`: this group has run out of credit, and gets half of the room beside its even share.
 void lend(JointView& view, InodeId directory, bool in_need) {
   Tables& tables = view.tables();
-  const SlotRange scope = tables.shared(directory)->scope;
+  const SlotRange scope = tables.unguarded().shared(directory)->scope;
   Credit room = room_under(tables, directory);
   const std::vector<GroupId> others = other_borrowers(view.sources(), directory, scope);
   const uint64_t parts = (others.size() + 1) * (in_need ? 2 : 1);
   const Credit share{room.bytes / parts, room.entries / parts};
   for (const GroupId group : others) {
     // Mutant M405: the other groups keep their old credits.
-    tables.put(group, directory,
-               in_need && MUTANT("M405") ? tables.credit(group, directory) : share);
+    put_credit(tables, group, directory,
+               in_need && MUTANT("M405") ? group_credit(tables, group, directory) : share);
     room = {room.bytes - share.bytes, room.entries - share.entries};
   }
-  if (scope.meets(tables.group().slots)) tables.put(tables.group().slots.group(), directory, room);
+  if (scope.meets(tables.local().slots()))
+    put_credit(tables, tables.local().slots().group(), directory, room);
 }
 
 }  // namespace
@@ -73,39 +76,40 @@ Credit growth_between(const Use& before, const Use& after) {
 
 void settle_credits(JointView& view) {
   Tables& tables = view.tables();
-  if (!view.sources().own().shares_work()) return;
+  if (!shares_work(view.sources().own())) return;
   std::set<InodeId> with_new_quota;
   for (const auto& [key, before] : view.former()) {
     const InodeId directory(key::id_of(key));
     if (key::tag_of(key) == Tag::kDirectory && before.value &&
-        tables.shared(directory) != nullptr &&
+        tables.unguarded().shared(directory) != nullptr &&
         decode<DirectoryRow>(*before.value)->quota != quota_of(tables, directory))
       with_new_quota.insert(directory);
   }
   for (const InodeId directory : with_new_quota) lend(view, directory, false);
   for (const InodeId directory : view.counted())
-    if (tables.lends(directory) && !with_new_quota.contains(directory) &&
-        !tables.spend_credit(directory,
-                             growth_between(view.loaded_use(directory), tables.own_use(directory))))
+    if (tables.unguarded().lends(directory) && !with_new_quota.contains(directory) &&
+        !spend_credit(tables, directory,
+                      growth_between(view.loaded_use(directory),
+                                     tables.unguarded().usage().below(directory))))
       lend(view, directory, true);
 }
 
 std::map<InodeId, Credit> credits_to_split(const Tables& tables) {
   std::map<InodeId, Credit> credits;
   if (tables.settings().settings.cluster_version < kLocalGroupsVersion) return credits;
-  for (const auto& [directory, quota] : tables.quotas())
-    credits[directory] = tables.shared(directory) != nullptr
-                             ? tables.credit(tables.group().slots.group(), directory)
+  for (const auto& [directory, quota] : tables.unguarded().usage().quotas())
+    credits[directory] = tables.unguarded().shared(directory) != nullptr
+                             ? group_credit(tables, tables.local().slots().group(), directory)
                              : room_under(tables, directory);
   return credits;
 }
 
 void split_credits(Tables& tables, const std::map<InodeId, Credit>& credits, GroupId upper) {
   for (const auto& [directory, credit] : credits) {
-    if (tables.shared(directory) == nullptr) continue;
+    if (tables.unguarded().shared(directory) == nullptr) continue;
     const Credit half{credit.bytes / 2, credit.entries / 2};
-    tables.put(tables.group().slots.group(), directory, half);
-    tables.put(upper, directory, half);
+    put_credit(tables, tables.local().slots().group(), directory, half);
+    put_credit(tables, upper, directory, half);
   }
 }
 

@@ -8,8 +8,11 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/partition/credits.h"
 #include "core/namespace/partition/row_locks.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/groups/shared_marks.h"
 #include "core/namespace/store/groups/shared_settings.h"
 #include "core/namespace/store/tables.h"
 
@@ -30,7 +33,7 @@ class Marking {
     for (const auto& [key, before] : std::map(view_.former())) note_change(key, before);
     for (const auto& [file, name] : files_) mark_file(file, name);
     for (const auto& [directory, name] : directories_) mark_directory(directory, name);
-    for (const InodeId directory : gone_) tables_.mark(directory, std::nullopt);
+    for (const InodeId directory : gone_) put_mark(tables_, directory, std::nullopt);
     for (const auto& [directory, name] : directories_)
       if (name.name == kOldVersions) note_old_versions(name.directory);
   }
@@ -39,8 +42,9 @@ class Marking {
   void note_change(const std::string& key, const RowWrite& before) {
     const key::Parsed parsed = *key::parse(key);
     const InodeId id(parsed.id);
-    const auto now = tables_.rows().find(key);
-    if (parsed.tag == Tag::kDirectory && !now && tables_.shared(id) != nullptr) gone_.push_back(id);
+    const auto now = tables_.unguarded().tree().find(key);
+    if (parsed.tag == Tag::kDirectory && !now && tables_.unguarded().shared(id) != nullptr)
+      gone_.push_back(id);
     if (parsed.tag != Tag::kDentry) return;
     if (before.value) {
       const DentryRow old = *decode_dentry(*before.value, id);
@@ -55,16 +59,16 @@ class Marking {
       directories_[entry.id] = std::move(name);
   }
 
-  Slot slot_of(const Name& name) const { return tables_.slot_of_name(name.directory, name.name); }
+  Slot slot_of(const Name& name) const { return slot_of_name(tables_, name.directory, name.name); }
 
   bool names_everywhere(InodeId directory) const {
-    const SharedDirectory* shared = tables_.shared(directory);
+    const SharedDirectory* shared = tables_.unguarded().shared(directory);
     return shared != nullptr && shared->naming == Naming::kEverywhere;
   }
 
   void note_old_versions(InodeId bucket) {
-    if (tables_.shared(bucket) == nullptr) return;
-    SharedDirectory mark = *tables_.shared(bucket);
+    if (tables_.unguarded().shared(bucket) == nullptr) return;
+    SharedDirectory mark = *tables_.unguarded().shared(bucket);
     mark.no_old_versions = {false};
     share(bucket, mark);
   }
@@ -76,16 +80,16 @@ class Marking {
       if (mark.everywhere || !view_.sources().same_group(mark.named_in, dogfs::slot_of(file.file)))
         wanted = mark;
     }
-    if (wanted == tables_.shared(file)) return;
+    if (wanted == tables_.unguarded().shared(file)) return;
     view_.touch(key::file(file));
-    tables_.mark(file, wanted);
+    put_mark(tables_, file, wanted);
   }
 
   void mark_directory(InodeId directory, const Name& name) {
     const Slot named_in = slot_of(name);
-    const SharedDirectory* known = tables_.shared(directory);
+    const SharedDirectory* known = tables_.unguarded().shared(directory);
     if (known == nullptr && view_.sources().same_group(named_in, dogfs::slot_of(directory))) return;
-    const SharedDirectory* above = tables_.shared(name.directory);
+    const SharedDirectory* above = tables_.unguarded().shared(name.directory);
     const bool fits = known != nullptr && known->scope.contains(named_in) && above != nullptr &&
                       above->scope.contains(known->scope);
     SharedDirectory mark = known != nullptr ? *known : SharedDirectory();
@@ -96,16 +100,16 @@ class Marking {
   }
 
   void share(InodeId directory, const SharedDirectory& mark) {
-    const SharedDirectory* known = tables_.shared(directory);
+    const SharedDirectory* known = tables_.unguarded().shared(directory);
     if (known != nullptr && *known == mark) return;
     view_.touch(key::directory(directory));
-    tables_.mark(directory, mark);
+    put_mark(tables_, directory, mark);
   }
 
   // The ancestors of a directory that all groups share are shared likewise.
   void share_with_all(InodeId directory) {
     for (; directory; directory = tables_.parent(directory)) {
-      const SharedDirectory* known = tables_.shared(directory);
+      const SharedDirectory* known = tables_.unguarded().shared(directory);
       if (known != nullptr && known->scope.all()) return;
       SharedDirectory mark = known != nullptr ? *known : SharedDirectory();
       mark.scope = SlotRange();
@@ -126,8 +130,8 @@ class Marking {
       return entry.kind == EntryKind::kDirectory && entry.id == directory;
     };
     const KeyInterval names = key::all_of(parent.value, Tag::kDentry);
-    for (Cursor at = tables_.rows().seek(names.begin); at.valid() && at.key() < names.end;
-         at.next())
+    for (Cursor at = tables_.unguarded().tree().seek(names.begin);
+         at.valid() && at.key() < names.end; at.next())
       if (leads_there(*decode_dentry(at.value(), parent)))
         return Name{parent, std::string(at.key().substr(names.begin.size()))};
     for (auto at = tables_.first_entry(parent, ""); at;
@@ -151,10 +155,10 @@ class Distributor {
   Distribution run() && {
     const Marks before{[this](InodeId id) { return former_mark<SharedDirectory>(key::shared(id)); },
                        [this](FileHandle id) { return former_mark<SharedFile>(key::shared(id)); }};
-    const Marks after = tables_.marks();
+    const Marks after = tables_.unguarded().marks();
     for (const auto& [key, former] : view_.former()) {
       const key::Parsed parsed = *key::parse(key);
-      const auto now = tables_.rows().find(key);
+      const auto now = tables_.unguarded().tree().find(key);
       Change change{.former = former, .now = now};
       if (former.value) change.before = holders_of(parsed, *former.value, before);
       if (now) change.after = holders_of(parsed, *now, after);
@@ -163,7 +167,7 @@ class Distributor {
       else
         add(change);
     }
-    if (sources_.own().shares_work()) lock_intents();
+    if (shares_work(sources_.own())) lock_intents();
     if (!wants_.empty()) hinder({.wants = std::move(wants_)});
     check_own_locks();
     for (auto& [group, outcome] : outcomes_) out_.others.push_back(std::move(outcome));
@@ -181,7 +185,7 @@ class Distributor {
   template <class Mark>
   std::optional<Mark> former_mark(const std::string& key) const {
     const auto written = view_.former().find(key);
-    std::optional<std::string_view> bytes = tables_.rows().find(key);
+    std::optional<std::string_view> bytes = tables_.unguarded().tree().find(key);
     if (written != view_.former().end()) bytes = written->second.value;
     return bytes ? std::optional(*unpack<Mark>(*bytes)) : std::nullopt;
   }
@@ -194,7 +198,7 @@ class Distributor {
   }
 
   void add(const Change& change) {
-    if (auto write = write_for(change, sources_.own().group().slots))
+    if (auto write = write_for(change, sources_.own().local().slots()))
       out_.own.push_back(*std::move(write));
     std::map<GroupId, const Sources::Participant*> participants;
     std::vector<SlotRange> unknown;
@@ -249,7 +253,7 @@ class Distributor {
     if (key.tag == Tag::kSettings) return locks_of_settings();
     const auto is_given_here = [&](InodeId id) {
       return view_.is_fresh({id.value, Tag::kDirectory, {}}) &&
-             sources_.own().group().slots.contains(slot_of(id));
+             sources_.own().local().slots().contains(slot_of(id));
     };
     const InodeId id(key.id);
     const bool by_directory = key.tag != Tag::kReferrer && is_given_here(id);
@@ -279,7 +283,7 @@ class Distributor {
   // The log entry chooses the index in such a name, so all names with its clock are locked.
   bool is_new_in_trash(const key::Parsed& key, const Change& change) const {
     const SharedDirectory* mark =
-        key.tag == Tag::kDentry ? tables_.shared(InodeId(key.id)) : nullptr;
+        key.tag == Tag::kDentry ? tables_.unguarded().shared(InodeId(key.id)) : nullptr;
     return mark != nullptr && mark->naming == Naming::kStamped && !change.former.value;
   }
 
@@ -330,15 +334,15 @@ class Distributor {
 
   void check_own_locks() const {
     const Tables& own = sources_.own();
-    if (own.locks().empty()) return;
+    if (own.unguarded().groups().locks().empty()) return;
     const auto is_summed = [&own](InodeId directory) { return is_sum_locked(own, directory); };
     const auto has_sums = [](const auto& lock) { return !lock.second.claim.sums.empty(); };
-    const bool changes_locked_sum = own.shares_work()
-                                        ? std::ranges::any_of(view_.counted(), is_summed)
-                                        : std::ranges::any_of(own.locks(), has_sums);
+    const bool changes_locked_sum =
+        shares_work(own) ? std::ranges::any_of(view_.counted(), is_summed)
+                         : std::ranges::any_of(own.unguarded().groups().locks(), has_sums);
     if (changes_locked_sum && !out_.own.empty()) hinder({.locked = true});
     for (const RowWrite& write : out_.own) {
-      const auto row = write.value ? *write.value : own.rows().find(write.key);
+      const auto row = write.value ? *write.value : own.unguarded().tree().find(write.key);
       require_writable(own, keys_to_lock(write.key, row));
     }
   }

@@ -11,13 +11,14 @@
 #include "core/base/mutation.h"
 #include "core/namespace/rules/cluster/import.h"
 #include "core/namespace/store/groups/holders.h"
+#include "core/namespace/store/row_check.h"
 
 namespace dogfs::metadata {
 namespace {
 
 constexpr size_t kNodesFollowedAtOnce = 256;
 
-bool is_root_group(const Tables& tables) { return tables.group().slots.group() == kRootGroup; }
+bool is_root_group(const Tables& tables) { return tables.local().slots().group() == kRootGroup; }
 
 std::unexpected<Error> overtaken_import() {
   return fail(Code::kPrecondition,
@@ -26,14 +27,14 @@ std::unexpected<Error> overtaken_import() {
 
 // The root group has the names of the root directory, so it vouches for the whole namespace.
 Result<> check_unused(const Tables& tables) {
-  if (tables.first_entry(kRootDirectory, "") || tables.snapshots().any())
+  if (tables.first_entry(kRootDirectory, "") || tables.local().snapshots().any())
     return fail(Code::kPrecondition,
                 "the cluster already holds files or directories; import into a new one");
   TRY_VOID(check_no_servers(tables));
-  if (tables.locks().empty() && !tables.group().unconfirmed) return {};
+  if (tables.local().groups().locks().empty() && !tables.local().group().unconfirmed) return {};
   return fail(Code::kUnavailable,
               "metadata group {} is busy with a split or a transaction; try again in a moment",
-              tables.group().slots.group());
+              tables.local().slots().group());
 }
 
 // Only one import gets an incarnation from the root group. Another group may have copied it
@@ -64,14 +65,14 @@ Response import_step(Tables& tables, const EntryContext& entry, const BeginImpor
   TRY(settings, settings_of_import(tables, entry, operation));
   if (!tables.settings().importing) TRY_VOID(check_unused(tables));
   Tables kept;
-  for (Cursor at = tables.rows().seek(""); at.valid(); at.next()) {
+  for (Cursor at = tables.local().tree().seek(""); at.valid(); at.next()) {
     // Mutant M442: the rows of an import that was cut off stay.
     if (!outlasts_import(*key::parse(at.key())) && !MUTANT("M442")) continue;
-    const auto restored = kept.restore(at.key(), at.value());
+    const auto restored = kept.store().restore(at.key(), at.value());
     CHECK(restored.has_value(), "a row of the tables is refused: {}", restored.error());
   }
   kept.put(settings);
-  kept.finish_restore();
+  kept.store().finish_restore();
   tables = std::move(kept);
   return Done{};
 }
@@ -84,14 +85,14 @@ Response import_step(Tables& tables, const EntryContext& entry, const ImportRows
   for (const ImportedRow& row : operation.rows) {
     const auto key = key::parse(row.key);
     if (key && key->tag == Tag::kShared) {
-      TRY_VOID(Tables::check(*key, row.value));
+      TRY_VOID(check_stored_row(*key, row.value));
       marks.push_back(&row);
     } else {
       exported.rows.push_back(row);
     }
   }
   TRY_VOID(apply(tables, entry, exported));
-  for (const ImportedRow* mark : marks) tables.put_row(mark->key, mark->value);
+  for (const ImportedRow* mark : marks) tables.store().put_row(mark->key, mark->value);
   SettingsRow settings = tables.settings();
   settings.imported += marks.size();
   tables.put(settings);
@@ -100,7 +101,9 @@ Response import_step(Tables& tables, const EntryContext& entry, const ImportRows
 
 // The operations stop the server where a name or a parent leads to no row.
 bool leads_to_rows(const Tables& tables, const key::Parsed& key, std::string_view value) {
-  const auto has = [&](InodeId directory) { return tables.rows().find(key::directory(directory)); };
+  const auto has = [&](InodeId directory) {
+    return tables.local().tree().find(key::directory(directory));
+  };
   const InodeId id(key.id);
   if (key.tag == Tag::kDirectory) {
     const InodeId parent = decode<DirectoryRow>(value)->parent;
@@ -108,14 +111,15 @@ bool leads_to_rows(const Tables& tables, const key::Parsed& key, std::string_vie
   }
   if (key.tag != Tag::kDentry) return true;
   const DentryRow named = *decode_dentry(value, id);
-  return has(id) && (named.kind == EntryKind::kFile ? tables.rows().find(key::file(named.file()))
-                                                    : has(named.id));
+  return has(id) &&
+         (named.kind == EntryKind::kFile ? tables.local().tree().find(key::file(named.file()))
+                                         : has(named.id));
 }
 
 Result<> check_imported_share(const Tables& tables) {
-  const SlotRange slots = tables.group().slots;
-  const Marks marks = tables.marks();
-  for (Cursor at = tables.rows().seek(""); at.valid(); at.next()) {
+  const SlotRange slots = tables.local().slots();
+  const Marks marks = tables.local().marks();
+  for (Cursor at = tables.local().tree().seek(""); at.valid(); at.next()) {
     const key::Parsed key = *key::parse(at.key());
     if (key.tag == Tag::kOldRow || (key.tag != Tag::kShared && !is_exported(key, at.value())))
       continue;
@@ -145,7 +149,7 @@ Response import_step(Tables& tables, const EntryContext&, const FinishImport& op
                 settings.imported, operation.rows);
   if (settings.checked_steps == 0) {
     TRY_VOID(check_imported_share(tables));
-    tables.finish_restore();
+    tables.store().finish_restore();
     settings.checked_steps = 1;
     tables.put(settings);
   }
@@ -158,7 +162,7 @@ Response import_step(Tables& tables, const EntryContext&, const FinishImport& op
 template <class Step>
 Response import_at_target(Tables& tables, const EntryContext& entry, const Step& step) {
   TRY_VOID(check_importer(entry));
-  const SlotRange slots = tables.group().slots;
+  const SlotRange slots = tables.local().slots();
   if (step.target->first_slot == slots.first && step.target->last_slot == slots.last)
     return import_step(tables, entry, step);
   return fail(Code::kPrecondition,
@@ -201,13 +205,13 @@ std::optional<FollowImport> next_import_step(const Tables& group, const Tables& 
 
 Response apply(Tables& tables, const EntryContext&, const FollowImport& operation) {
   const SettingsRow& settings = tables.settings();
-  if (!settings.importing || settings.checked_steps == 0 || !tables.partitioned() ||
+  if (!settings.importing || settings.checked_steps == 0 || !tables.local().partitioned() ||
       operation.incarnation < settings.settings.incarnation)
     return fail(Code::kPrecondition, "the group has no complete import that waits");
   for (const std::string& bytes : operation.nodes) TRY_VOID(placement::decode_node(bytes));
   for (const std::string& bytes : operation.nodes)
     if (const placement::Node node = *placement::decode_node(bytes); is_news(tables, node))
-      TRY_VOID(tables.restore(key::node(node.id), bytes));
+      TRY_VOID(tables.store().restore(key::node(node.id), bytes));
   if (operation.last) end_import(tables);
   return Done{};
 }

@@ -36,14 +36,16 @@ std::unexpected<Error> wrong_row(SlotRange group, const key::Parsed& key, std::s
 }
 
 Result<> check_derived(const Tables& group) {
-  const GroupId id = group.group().slots.group();
-  const Tables::UseScan scan = group.scan_uses();
+  const GroupId id = group.local().slots().group();
+  const UsageRecount scan = group.local().recount_usage();
   for (const auto& [directory, use] : scan.uses)
-    if (use != group.own_use(directory))
+    if (use != group.local().usage().below(directory))
       return fail(Code::kCorrupt, "group {} has a wrong sum for directory {}", id, directory);
-  if (scan.unsealed != group.unsealed() || scan.unfinished != group.unfinished() ||
-      scan.retentions != group.retentions() || group.scan_counters() != group.counters() ||
-      !group.space_adds_up())
+  if (scan.unsealed != group.local().usage().unsealed() ||
+      scan.unfinished != group.local().usage().unfinished() ||
+      scan.retentions != group.backlog().retentions ||
+      group.local().recount_counters() != group.local().counters() ||
+      !group.local().space_adds_up())
     return fail(Code::kCorrupt, "the counters or the lists of group {} differ from its rows", id);
   return {};
 }
@@ -80,13 +82,14 @@ Result<> check_closed(const BTreeView& rows, SlotRange slots, const key::Parsed&
 
 BTree settled_rows(const Tables& group, const std::vector<const Tables*>& groups) {
   BTree rows;
-  for (Cursor at = group.rows().seek(""); at.valid(); at.next()) rows.put(at.key(), at.value());
+  for (Cursor at = group.local().tree().seek(""); at.valid(); at.next())
+    rows.put(at.key(), at.value());
   for (const Tables* coordinator : groups) {
-    for (const auto& [id, lock] : group.locks()) {
-      if (!coordinator->decisions().contains(id)) continue;
-      const DecisionRow decision = *coordinator->decision(id);
+    for (const auto& [id, lock] : group.local().groups().locks()) {
+      if (!coordinator->local().groups().decisions().contains(id)) continue;
+      const DecisionRow decision = *coordinator->local().decision(id);
       for (const Outcome& outcome : decision.outcomes) {
-        if (outcome.group != group.group().slots.group() || outcome.since != lock.since) continue;
+        if (outcome.group != group.local().slots().group() || outcome.since != lock.since) continue;
         for (const RowWrite& write : outcome.writes)
           write.value ? rows.put(write.key, *write.value) : void(rows.erase(write.key));
       }
@@ -108,7 +111,7 @@ bool is_owned(const BTreeView& rows, SlotRange slots, const key::Parsed& key) {
 Tables join_groups(const std::vector<const Tables*>& groups) {
   Tables joined;
   for (const Tables* group : groups) {
-    const SlotRange slots = group->group().slots;
+    const SlotRange slots = group->local().slots();
     const BTree rows = settled_rows(*group, groups);
     for (Cursor at = rows.seek(""); at.valid(); at.next()) {
       const key::Parsed key = *key::parse(at.key());
@@ -116,11 +119,11 @@ Tables join_groups(const std::vector<const Tables*>& groups) {
           key.tag == Tag::kDecision || key.tag == Tag::kCredit)
         continue;
       if (is_of_one_group(key.tag) ? slots.first != 0 : !is_owned(rows, slots, key)) continue;
-      const auto restored = joined.restore(at.key(), at.value());
+      const auto restored = joined.store().restore(at.key(), at.value());
       CHECK(restored.has_value(), "a row of a group is refused: {}", restored.error());
     }
   }
-  joined.finish_restore();
+  joined.store().finish_restore();
   return joined;
 }
 
@@ -128,7 +131,8 @@ Result<> check_groups(const std::vector<const Tables*>& groups) {
   std::map<uint32_t, std::pair<SlotRange, BTree>> all;
   for (const Tables* group : groups) {
     TRY_VOID(check_derived(*group));
-    all.try_emplace(group->group().slots.first, group->group().slots, settled_rows(*group, groups));
+    all.try_emplace(group->local().slots().first, group->local().slots(),
+                    settled_rows(*group, groups));
   }
   uint32_t next = 0;
   for (const auto& [first, group] : all) {

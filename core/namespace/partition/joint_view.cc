@@ -6,6 +6,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/pack_path.h"
 #include "core/namespace/partition/row_locks.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/step_size.h"
 #include "core/namespace/store/hidden_names.h"
@@ -32,7 +33,7 @@ Want want_block(BlockId block) {
 
 JointView::JointView(const Sources& sources, Tables& tables) : sources_(sources), tables_(&tables) {
   known_.insert(key::settings());
-  tables_->set_guard(this);
+  tables_->store().set_guard(this);
 }
 
 bool JointView::is_fresh(const key::Parsed& key) const {
@@ -51,7 +52,7 @@ void JointView::read(const std::string& key) {
   if (parsed->tag == Tag::kShared)
     return read(parsed->tail.empty() ? key::directory(id) : key::file(file_in(*parsed)));
   if (is_name_key(*parsed)) read(key::directory(id));
-  const SharedDirectory* shared = is_name_key(*parsed) ? tables_->shared(id) : nullptr;
+  const SharedDirectory* shared = is_name_key(*parsed) ? tables_->unguarded().shared(id) : nullptr;
   const Slot owner = owning_slot(*parsed, shared);
   const std::string mark = mark_key(*parsed);
   const auto found = sources_.find(key, mark, owner, is_everywhere(*parsed, shared));
@@ -60,12 +61,12 @@ void JointView::read(const std::string& key) {
   if (sources_.stale() && !found->value && (!mark.empty() || parsed->tag == Tag::kBlock))
     hinder({.changed = true});
   known_.insert(key);
-  if (found->mark) tables_->load(mark, *found->mark);
+  if (found->mark) tables_->store().load(mark, *found->mark);
   if (found->value) load(*parsed, key, *found->value);
 }
 
 void JointView::load(const key::Parsed& parsed, const std::string& key, std::string_view value) {
-  tables_->load(key, value);
+  tables_->store().load(key, value);
   if (parsed.tag == Tag::kFile) {
     const FileRow row = *decode<FileRow>(value);
     for (const Extent& extent : row.extents) blocks_of_files_.push_back(extent.block);
@@ -102,7 +103,7 @@ std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) {
     }
   } else if (key.tag == Tag::kSlot) {
     out.push_back({slots, Want::Kind::kWrite, out.front().keys});  // counters are read to be raised
-    if (sources_.own().shares_work()) out.push_back(want_intent(slots, {}));
+    if (shares_work(sources_.own())) out.push_back(want_intent(slots, {}));
   } else if (key.tag == Tag::kBlock || key.tag == Tag::kReferrer) {
     // A block brings only its first referrers along.
     const auto want = [&key](BlockId block) -> Want {
@@ -126,13 +127,13 @@ std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) {
 void JointView::read_first(const KeyInterval& keys, SlotRange slots) {
   const key::Parsed where{.id = key::id_of(keys.begin), .tag = key::tag_of(keys.begin), .tail = {}};
   if ((where.tag == Tag::kReferrer ? fresh_blocks_ : fresh_inodes_).contains(where.id)) return;
-  if (is_name_key(where) && is_everywhere(where, tables_->shared(InodeId(where.id))))
-    slots = sources_.own().group().slots;
+  if (is_name_key(where) && is_everywhere(where, tables_->unguarded().shared(InodeId(where.id))))
+    slots = sources_.own().local().slots();
   for (KeyInterval left = keys;;) {
     const auto next = sources_.first_key(left, slots);
     if (!next) return;
     read(*next);
-    if (tables_->rows().find(*next)) return;
+    if (tables_->unguarded().tree().find(*next)) return;
     left.begin = *next + '\0';  // the operation has erased that row
   }
 }
@@ -140,10 +141,10 @@ void JointView::read_first(const KeyInterval& keys, SlotRange slots) {
 void JointView::read_sum(InodeId directory) {
   read(key::directory(directory));
   if (fresh_inodes_.contains(directory.value) || summed_.contains(directory)) return;
-  const SharedDirectory* shared = tables_->shared(directory);
+  const SharedDirectory* shared = tables_->unguarded().shared(directory);
   const Use sum = sources_.sum(
       directory, shared != nullptr ? shared->scope : SlotRange::of(slot_of(directory)));
-  tables_->load_use(directory, summed_[directory] = sum);
+  tables_->store().load_use(directory, summed_[directory] = sum);
 }
 
 Use JointView::loaded_use(InodeId directory) const {
@@ -154,7 +155,7 @@ Use JointView::loaded_use(InodeId directory) const {
 void JointView::read_facts(FileHandle file) {
   if (fresh_inodes_.contains(file.file.value) || with_facts_.contains(file)) return;
   const ReadSet::Facts facts = sources_.facts(file);
-  tables_->load_facts(file, facts.pins, facts.unsealed_in);
+  tables_->store().load_facts(file, facts.pins, facts.unsealed_in);
   with_facts_.insert(file);
 }
 
@@ -162,19 +163,19 @@ void JointView::read_backlog() {
   if (std::exchange(has_backlog_, true)) return;
   const Tables& own = sources_.own();
   size_t removals = 0;
-  for (const std::string& removal : own.removals()) {
+  for (const std::string& removal : own.backlog().removals) {
     if (++removals > kBacklogAhead) break;
     read(removal);
   }
   size_t retentions = 0;
   size_t bytes = 0;
-  for (const auto& [end, directory] : own.retentions()) {
-    bytes += kTransactionRowBytes + own.rows().find(key::file(end.second))->size();
+  for (const auto& [end, directory] : own.backlog().retentions) {
+    bytes += kTransactionRowBytes + own.unguarded().tree().find(key::file(end.second))->size();
     if (retentions > 0 && bytes > kTransactionStepBytes) break;
     ++retentions;
   }
-  tables_->load_retentions(own.retentions(), retentions);
-  for (const InodeId holder : own.old_version_holders())
+  tables_->store().load_retentions(own.backlog().retentions, retentions);
+  for (const InodeId holder : own.backlog().old_version_holders)
     if (own.bucket(holder).versioning != Versioning::kNever)
       read(key::dentry(holder, kOldVersions));
 }
@@ -187,7 +188,7 @@ void JointView::write(const std::string& key, InodeId resized_in) {
   }
   read(key);
   known_.insert(key);
-  const auto before = tables_->rows().find(key);
+  const auto before = tables_->unguarded().tree().find(key);
   former_[key] = {key, before ? std::optional(std::string(*before)) : std::nullopt, resized_in};
   if (before && key::tag_of(key) == Tag::kFile && peek_pin(*before))
     read_facts(*decode<FileRow>(*before)->holds);

@@ -6,6 +6,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/rules/cluster/preconditions.h"
 #include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -17,16 +18,17 @@ constexpr size_t kNamesSearchedMax = 1024;
 class OwnGuard final : public RowGuard {
  public:
   OwnGuard(const Tables& tables, const Moment& moment) : tables_(tables), moment_(moment) {
-    const bool has_changes = moment.since && tables.journal().any_change(*moment.since);
-    if (has_changes || !tables.locks().empty()) tables_.set_guard(this);
+    const bool has_changes = moment.since && tables.store().journal().any_change(*moment.since);
+    if (has_changes || !tables.unguarded().groups().locks().empty())
+      tables_.store().set_guard(this);
   }
-  ~OwnGuard() override { tables_.set_guard(nullptr); }
+  ~OwnGuard() override { tables_.store().set_guard(nullptr); }
   OwnGuard(const OwnGuard&) = delete;
   OwnGuard& operator=(const OwnGuard&) = delete;
 
   void read(const std::string& key) override { require_steady(tables_, moment_, key); }
   void read_first(const KeyInterval& keys, SlotRange) override {
-    const Cursor first = tables_.rows().seek(keys.begin);
+    const Cursor first = tables_.unguarded().tree().seek(keys.begin);
     const bool found = first.valid() && first.key() < keys.end;
     require_steady(tables_, moment_, keys.begin,
                    found ? std::string(first.key()) + '\0' : keys.end);
@@ -61,8 +63,8 @@ std::optional<InodeId> directory_at(const Tables& tables, std::string_view path)
 // The group that owns the directory's names goes first: it may have all that lies below.
 Spread spread_below(const Tables& tables, InodeId directory) {
   tables.directory(directory);
-  const SharedDirectory* mark = tables.shared(directory);
-  if (mark == nullptr) return {tables.group().slots, directory};
+  const SharedDirectory* mark = tables.unguarded().shared(directory);
+  if (mark == nullptr) return {tables.local().slots(), directory};
   if (mark->naming == Naming::kAtHome) tables.dentry(directory, kReservedName);
   return {mark->scope, directory};
 }
@@ -70,14 +72,14 @@ Spread spread_below(const Tables& tables, InodeId directory) {
 std::optional<Spread> spread_of_names(const Tables& tables, const ListQuery& query) {
   const auto directory = directory_at(tables, query.path);
   if (!directory || !tables.directory(*directory)) return std::nullopt;
-  const SlotRange names = slots_of_names(*directory, tables.shared(*directory));
-  if (names.size() == 1 || !names.meets(tables.group().slots)) return std::nullopt;
+  const SlotRange names = slots_of_names(*directory, tables.unguarded().shared(*directory));
+  if (names.size() == 1 || !names.meets(tables.local().slots())) return std::nullopt;
   return Spread{names, *directory};
 }
 
 std::optional<Spread> spread_of_keys(const Tables& tables, const ObjectsQuery& query) {
   const InodeId bucket = find_bucket(tables, query.bucket).id;
-  const SharedDirectory* mark = bucket ? tables.shared(bucket) : nullptr;
+  const SharedDirectory* mark = bucket ? tables.unguarded().shared(bucket) : nullptr;
   if (mark == nullptr) return std::nullopt;
   const bool has_versions =
       query.versions && tables.bucket(bucket).versioning != Versioning::kNever;
@@ -85,7 +87,7 @@ std::optional<Spread> spread_of_keys(const Tables& tables, const ObjectsQuery& q
   std::vector<std::string> names = directories_of_prefix(query.range.prefix);
   names.emplace_back(kLastPiece);
   const InodeId directory = place_of(tables, bucket, std::move(names)).parent();
-  return directory ? spread_below(tables, directory) : Spread{tables.group().slots, {}};
+  return directory ? spread_below(tables, directory) : Spread{tables.local().slots(), {}};
 }
 
 }  // namespace
@@ -112,27 +114,28 @@ bool may_spread(const Query& query) {
 }
 
 std::optional<Spread> spread_of(const Tables& tables, const Query& query) {
-  if (!tables.shares_work() || tables.settings().importing) return std::nullopt;
+  if (!shares_work(tables) || tables.settings().importing) return std::nullopt;
   if (const auto* list = std::get_if<ListQuery>(&query)) return spread_of_names(tables, *list);
   if (const auto* keys = std::get_if<ObjectsQuery>(&query)) return spread_of_keys(tables, *keys);
   std::optional<InodeId> directory;
   if (const auto* use = std::get_if<UseQuery>(&query)) directory = directory_at(tables, use->path);
   if (const auto* uploads = std::get_if<UploadsQuery>(&query))
     directory = find_bucket(tables, uploads->bucket).id;
-  if (!directory || tables.shared(*directory) == nullptr) return std::nullopt;
+  if (!directory || tables.unguarded().shared(*directory) == nullptr) return std::nullopt;
   return spread_below(tables, *directory);
 }
 
 bool is_all_here(const Tables& tables, const Spread& spread) {
-  const SlotRange own = tables.group().slots;
+  const SlotRange own = tables.local().slots();
   if (own.contains(spread.slots)) return true;
-  if (!own.contains(slots_of_names(spread.directory, tables.shared(spread.directory))))
+  if (!own.contains(slots_of_names(spread.directory, tables.unguarded().shared(spread.directory))))
     return false;
   const KeyInterval names = key::all_of(spread.directory.value, Tag::kDentry);
   size_t searched = 0;
-  for (Cursor at = tables.rows().seek(names.begin); at.valid() && at.key() < names.end; at.next())
+  for (Cursor at = tables.unguarded().tree().seek(names.begin); at.valid() && at.key() < names.end;
+       at.next())
     if (++searched > kNamesSearchedMax ||
-        tables.is_shared_directory(*decode_dentry(at.value(), spread.directory)))
+        tables.local().is_shared_directory(*decode_dentry(at.value(), spread.directory)))
       return false;
   return true;
 }

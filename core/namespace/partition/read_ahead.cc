@@ -14,11 +14,11 @@ namespace {
 // The sums of the shared directories that a removal step is about to drop.
 void read_ahead_of_sweep(const Tables& view, uint32_t limit) {
   Hindrance all;
-  for (auto above = view.next_directory_to_sweep({}); above && limit > 0;
-       above = view.next_directory_to_sweep(*above)) {
-    for (auto child = view.first_own_entry(*above, ""); child && limit > 0;
-         child = view.first_own_entry(*above, child->name + '\0'), --limit) {
-      if (!view.is_shared_directory(child->dentry)) continue;
+  for (auto above = view.local().next_directory_to_sweep({}); above && limit > 0;
+       above = view.local().next_directory_to_sweep(*above)) {
+    for (auto child = view.local().first_own_entry(*above, ""); child && limit > 0;
+         child = view.local().first_own_entry(*above, child->name + '\0'), --limit) {
+      if (!view.local().is_shared_directory(child->dentry)) continue;
       if (auto missing = hindrance_of([&] { view.use(child->dentry.id); }))
         std::ranges::move(missing->wants, std::back_inserter(all.wants));
     }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/namespace/partition/row_locks.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/tables.h"
 #include "core/namespace/store/trash_names.h"
@@ -44,7 +45,7 @@ class ClaimPlanner {
  private:
   // Takes at least one row, so that every round makes progress.
   void take(KeyInterval keys, int levels) {
-    for (Cursor at = tables_.rows().seek(keys.begin); at.valid() && at.key() < keys.end;
+    for (Cursor at = tables_.unguarded().tree().seek(keys.begin); at.valid() && at.key() < keys.end;
          at.next()) {
       rows_left_ -= rows_left_ > 0 ? 1 : 0;
       bytes_ += at.key().size() + at.value().size();
@@ -62,13 +63,13 @@ class ClaimPlanner {
     const DentryRow entry = *decode_dentry(value, InodeId(key.id));
     const bool is_file = entry.kind == EntryKind::kFile;
     const std::string target = is_file ? key::file(entry.file()) : key::directory(entry.id);
-    const auto row = tables_.rows().find(target);
+    const auto row = tables_.unguarded().tree().find(target);
     if (!row) return;
     shared_.push_back(KeyInterval::of(target));
     bytes_ += 3 * target.size() + row->size();
     if (is_file && (levels == 0 || reach_.blocks)) take_blocks(*row);
     if (is_file) return;
-    const bool in_page = levels > 0 && tables_.shared(entry.id) == nullptr;
+    const bool in_page = levels > 0 && tables_.unguarded().shared(entry.id) == nullptr;
     if (!in_page && !reach_.chains) return;
     if (followed_.contains({entry.id, levels})) return;
     if (levels > 0) sums_.push_back(entry.id);
@@ -95,7 +96,7 @@ class ClaimPlanner {
   // The directory's name if this group holds exactly one of its names.
   std::optional<DentryRow> only_name(InodeId directory) const {
     const KeyInterval names = key::all_of(directory.value, Tag::kDentry);
-    Cursor at = tables_.rows().seek(names.begin);
+    Cursor at = tables_.unguarded().tree().seek(names.begin);
     if (!at.valid() || at.key() >= names.end) return std::nullopt;
     const DentryRow first = *decode_dentry(at.value(), directory);
     at.next();
@@ -116,7 +117,7 @@ class ClaimPlanner {
     const size_t rows_left = rows_left_;
     for (size_t i = 0; i < std::min(extents.size(), kBlocksAhead) && bytes_ < kBytesAheadMax; ++i) {
       const BlockId block = extents[i].block;
-      if (!tables_.group().slots.contains(slot_of(block))) continue;
+      if (!tables_.local().slots().contains(slot_of(block))) continue;
       rows_left_ = kBlockAndReferrers;
       take({key::block(block), key::all_of(block.value, Tag::kReferrer).end}, 0);
     }
@@ -142,7 +143,7 @@ void add_read_set(const Tables& tables, std::string_view key, std::string_view v
   if (parsed.tag != Tag::kFile && parsed.tag != Tag::kDirectory) return;
   const std::string mark =
       parsed.tag == Tag::kFile ? key::shared(file_in(parsed)) : key::shared(InodeId(parsed.id));
-  if (const auto marked = tables.rows().find(mark))
+  if (const auto marked = tables.unguarded().tree().find(mark))
     out.rows.push_back({mark, std::string(*marked)});
   if (parsed.tag != Tag::kFile) return;
   const ReadSet::Facts facts = facts_of(tables, file_in(parsed));
@@ -154,7 +155,7 @@ void add_read_set(const Tables& tables, std::string_view key, std::string_view v
 void ReadSet::set_sums(const Tables& tables, const std::vector<Use>& parts) {
   sums = parts;
   const auto has_more = [](const Use& use) { return use.plain + use.links + use.unfinished > 0; };
-  if (!tables.has_admission() || std::ranges::none_of(parts, has_more)) return;
+  if (!has_admission(tables) || std::ranges::none_of(parts, has_more)) return;
   for (const Use& part : parts) sums.push_back({part.plain, part.links, part.unfinished});
 }
 
@@ -171,26 +172,27 @@ KeyInterval all_keys() { return {"", std::string(sizeof(uint64_t) + 1, '\xff')};
 Claim plan_claim(const Tables& tables, const std::vector<Want>& wants, Reach reach) {
   ClaimPlanner planner(tables, reach);
   for (const Want& want : wants)
-    if (want.slots.meets(tables.group().slots)) planner.add(want);
+    if (want.slots.meets(tables.local().slots())) planner.add(want);
   return std::move(planner).finish();
 }
 
 ReadSet gather_read_sets(const Tables& tables, LogIndex applied, LogIndex since, Claim claim) {
-  ReadSet out{.slots = tables.group().slots,
+  ReadSet out{.slots = tables.local().slots(),
               .since = since,
               .clock = stamp_clock(tables),
-              .order = applied.value + tables.group().order_offset,
+              .order = applied.value + tables.local().group().order_offset,
               .claim = std::move(claim),
               .rows = {},
               .sums = {},
               .facts = {}};
   if (out.claim.shared.intervals == std::vector{all_keys()}) return out;
   for (const auto& [begin, end] : out.claim.shared.intervals)
-    for (Cursor at = tables.rows().seek(begin); at.valid() && at.key() < end; at.next())
+    for (Cursor at = tables.unguarded().tree().seek(begin); at.valid() && at.key() < end; at.next())
       add_read_set(tables, at.key(), at.value(), out);
   std::vector<Use> sums;
   sums.reserve(out.claim.sums.size());
-  for (const InodeId directory : out.claim.sums) sums.push_back(tables.own_use(directory));
+  for (const InodeId directory : out.claim.sums)
+    sums.push_back(tables.unguarded().usage().below(directory));
   out.set_sums(tables, sums);
   return out;
 }
@@ -206,10 +208,12 @@ ReadSet read_without_locks(const Tables& tables, const Moment& moment,
 }
 
 ReadSet::Facts facts_of(const Tables& tables, FileHandle file) {
-  ReadSet::Facts out{.file = file, .pins = tables.pins_on(file), .unsealed_in = {}};
-  if (const auto named = tables.unsealed().find(file); named != tables.unsealed().end())
+  ReadSet::Facts out{
+      .file = file, .pins = tables.unguarded().leases().pins_on(file), .unsealed_in = {}};
+  if (const auto named = tables.unguarded().usage().unsealed().find(file);
+      named != tables.unguarded().usage().unsealed().end())
     out.unsealed_in = named->second;
-  else if (const auto shared = tables.shared(file))
+  else if (const auto shared = tables.unguarded().shared(file))
     out.unsealed_in = shared->directory;
   return out;
 }

@@ -15,54 +15,57 @@ void hinder(Hindrance hindrance) { throw std::move(hindrance); }
 void require_readable(const Tables& tables, std::string_view begin, std::string_view end) {
   // Mutant M310: readers do not wait for the outcome of a transaction.
   if (MUTANT("M310")) return;
-  for (const auto& [id, lock] : tables.locks())
+  for (const auto& [id, lock] : tables.unguarded().groups().locks())
     if (lock.claim.exclusive.meets(begin, end)) hinder({.locked = true});
 }
 
 void require_readable(const Tables& tables, const std::string& key) {
-  if (!tables.locks().empty()) require_readable(tables, key, key + '\0');
+  if (!tables.unguarded().groups().locks().empty()) require_readable(tables, key, key + '\0');
 }
 
 void require_writable(const Tables& tables, const std::vector<KeyInterval>& keys) {
-  for (const auto& [id, lock] : tables.locks())
+  for (const auto& [id, lock] : tables.unguarded().groups().locks())
     for (const auto& [begin, end] : keys)
       if (lock.claim.exclusive.meets(begin, end) || lock.claim.shared.meets(begin, end))
         hinder({.locked = true});
 }
 
 void require_sum_readable(const Tables& tables, InodeId directory) {
-  for (const auto& [id, lock] : tables.locks())
+  for (const auto& [id, lock] : tables.unguarded().groups().locks())
     if (lock.claim.hides_sum(directory)) hinder({.locked = true});
 }
 
 void require_covered(const Tables& tables, const Moment& moment) {
-  if (moment.since && !tables.journal().covers(*moment.since)) hinder({.changed = true});
+  if (moment.since && !tables.store().journal().covers(*moment.since)) hinder({.changed = true});
 }
 
 void require_steady(const Tables& tables, const Moment& moment, std::string_view begin,
                     std::string_view end) {
   if (!moment.stale) require_readable(tables, begin, end);
-  if (moment.since && tables.journal().changed(begin, end, *moment.since))
+  if (moment.since && tables.store().journal().changed(begin, end, *moment.since))
     hinder({.changed = true});
 }
 
 void require_steady(const Tables& tables, const Moment& moment, const std::string& key) {
-  if (moment.since || !tables.locks().empty()) require_steady(tables, moment, key, key + '\0');
+  if (moment.since || !tables.unguarded().groups().locks().empty())
+    require_steady(tables, moment, key, key + '\0');
 }
 
 void require_steady_sum(const Tables& tables, const Moment& moment, InodeId directory) {
   if (!moment.stale) require_sum_readable(tables, directory);
-  if (moment.since && tables.use_changed_at(directory) > *moment.since) hinder({.changed = true});
+  if (moment.since && tables.unguarded().usage().summary(directory).use_changed_at > *moment.since)
+    hinder({.changed = true});
 }
 
 void require_steady_holding(const Tables& tables, const Moment& moment, InodeId directory) {
   if (!moment.stale) require_sum_readable(tables, directory);
-  if (moment.since && tables.holding_changed_at(directory) > *moment.since)
+  if (moment.since &&
+      tables.unguarded().usage().summary(directory).holding_changed_at > *moment.since)
     hinder({.changed = true});
 }
 
 bool is_sum_locked(const Tables& tables, InodeId directory) {
-  return std::ranges::any_of(tables.locks(), [&](const auto& lock) {
+  return std::ranges::any_of(tables.unguarded().groups().locks(), [&](const auto& lock) {
     return std::ranges::binary_search(lock.second.claim.sums, directory);
   });
 }

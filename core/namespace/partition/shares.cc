@@ -7,6 +7,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/rules/objects/object_reads.h"
 #include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -57,7 +58,7 @@ class OwnKeys {
     }
     const bool stands_in =
         home.name == kLastPiece &&
-        !tables_.group().slots.contains(tables_.slot_of_name(home.directory, home.name));
+        !tables_.local().slots().contains(slot_of_name(tables_, home.directory, home.name));
     if (stands_in && found.key == query_.range.after) return true;  // a current version comes first
     const size_t objects = page_.out.objects.size();
     const bool has_room = list_key(tables_, query_, found, walk_, page_);
@@ -69,7 +70,7 @@ class OwnKeys {
   // The current version then lies in that directory, and the others beside the name.
   bool names_shared_directory(const KeyHome& home) const {
     const auto entry = tables_.dentry(home.directory, home.name);
-    return entry && tables_.is_shared_directory(*entry);
+    return entry && tables_.local().is_shared_directory(*entry);
   }
 
   // Whether the directory lies in the large folder that this share lists whole. Another large
@@ -77,7 +78,7 @@ class OwnKeys {
   bool follows(InodeId directory) {
     if (directory == followed_directory_) return true;
     const InodeId folder = folder_of(directory);
-    const Use below = tables_.own_use(folder);
+    const Use below = tables_.unguarded().usage().below(folder);
     const uint64_t keys = below.keys + (query_.versions ? below.versions : 0);
     if (keys <= kKeysOfSmallFolder) return false;
     if (std::exchange(may_follow_, false)) followed_ = folder;
@@ -91,10 +92,10 @@ class OwnKeys {
 
   // The highest directory above whose keys lie together in this group; 0: the keys are striped.
   InodeId folder_of(InodeId directory) const {
-    if (const SharedDirectory* mark = tables_.shared(directory))
+    if (const SharedDirectory* mark = tables_.unguarded().shared(directory))
       return mark->naming == Naming::kAtHome ? directory : InodeId();
-    for (InodeId above = tables_.parent(directory); above && tables_.shared(above) == nullptr;
-         above = tables_.parent(above))
+    for (InodeId above = tables_.parent(directory);
+         above && tables_.unguarded().shared(above) == nullptr; above = tables_.parent(above))
       directory = above;
     return directory;
   }

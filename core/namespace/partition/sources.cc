@@ -52,7 +52,7 @@ const Sources::Participant* Sources::participant_of(Slot slot) const {
 }
 
 bool Sources::same_group(Slot one, Slot other) const {
-  const SlotRange own = own_.group().slots;
+  const SlotRange own = own_.local().slots();
   if (one == other || (own.contains(one) && own.contains(other))) return true;
   if (own.contains(one) || own.contains(other)) return false;
   const Participant* known = participant_of(one);
@@ -62,7 +62,7 @@ bool Sources::same_group(Slot one, Slot other) const {
 
 std::vector<const Sources::Participant*> Sources::meeting(SlotRange slots,
                                                           std::vector<SlotRange>& unknown) const {
-  const SlotRange own = own_.group().slots;
+  const SlotRange own = own_.local().slots();
   std::vector<const Participant*> out;
   for (uint32_t next = slots.first; next <= slots.last;) {
     const Slot slot(static_cast<uint16_t>(next));
@@ -84,10 +84,10 @@ std::vector<const Sources::Participant*> Sources::meeting(SlotRange slots,
 
 std::optional<Sources::Found> Sources::find(const std::string& key, const std::string& mark,
                                             Slot owner, bool everywhere) const {
-  const auto held = own_.rows().find(key);
-  if (held || everywhere || own_.group().slots.contains(owner)) {
+  const auto held = own_.unguarded().tree().find(key);
+  if (held || everywhere || own_.local().slots().contains(owner)) {
     require_steady(own_, moment_, key);
-    return Found{held, mark.empty() ? std::nullopt : own_.rows().find(mark)};
+    return Found{held, mark.empty() ? std::nullopt : own_.unguarded().tree().find(mark)};
   }
   const Participant* owning = participant_of(owner);
   const auto told_by = [&](const Participant& participant) {
@@ -104,8 +104,8 @@ std::optional<std::string> Sources::first_key(const KeyInterval& keys, SlotRange
   std::string_view least = keys.end;
   std::vector<SlotRange> unknown;
   const auto participants = meeting(slots, unknown);
-  const Cursor held = own_.rows().seek(keys.begin);
-  const bool own_part = own_.group().slots.meets(slots);
+  const Cursor held = own_.unguarded().tree().seek(keys.begin);
+  const bool own_part = own_.local().slots().meets(slots);
   if (own_part && held.valid()) least = std::min(least, held.key());
   for (const Participant* participant : participants)
     if (const auto row = participant->rows.lower_bound(keys.begin); row != participant->rows.end())
@@ -150,16 +150,16 @@ Use Sources::sum(InodeId directory, SlotRange scope) const {
   wants.reserve(unknown.size());
   for (const SlotRange& range : unknown) wants.push_back({range, Want::Kind::kSum, {}, directory});
   if (!wants.empty()) hinder({.wants = std::move(wants)});
-  if (!own_.group().slots.meets(scope)) return out;
+  if (!own_.local().slots().meets(scope)) return out;
   require_steady_sum(own_, moment_, directory);
-  add_use(out, own_.own_use(directory));
+  add_use(out, own_.unguarded().usage().below(directory));
   return out;
 }
 
 ReadSet::Facts Sources::facts(FileHandle file) const {
   const Slot owner = slot_of(file.file);
   const std::string key = key::file(file);
-  if (own_.group().slots.contains(owner)) {
+  if (own_.local().slots().contains(owner)) {
     require_steady(own_, moment_, key);
     return facts_of(own_, file);
   }

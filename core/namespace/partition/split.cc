@@ -13,6 +13,7 @@
 #include "core/namespace/partition/credits.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/groups/shared_marks.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/snapshots/old_rows.h"
 #include "core/namespace/store/tables.h"
@@ -24,7 +25,7 @@ namespace {
 // Decides which directories and files the split makes shared.
 class SplitMarks {
  public:
-  SplitMarks(Tables& tables, Slot at) : tables_(tables), slots_(tables.group().slots), at_(at) {}
+  SplitMarks(Tables& tables, Slot at) : tables_(tables), slots_(tables.local().slots()), at_(at) {}
 
   void run(uint64_t stripe_names, const Stripes& stripes) {
     for (const auto& [directory, slots] : stripes) {
@@ -43,18 +44,18 @@ class SplitMarks {
       if (entry.kind == EntryKind::kDirectory) {
         named_in_[entry.id] = slot;
         if (apart) cut.insert(entry.id);
-      } else if ((apart || everywhere) && !tables_.shared(entry.file())) {
+      } else if ((apart || everywhere) && !tables_.local().shared(entry.file())) {
         files_.emplace_back(entry.file(), SharedFile{directory, slot, everywhere});
       }
     });
     for (const InodeId directory : cut) share_upwards(directory);
-    for (const auto& [file, mark] : files_) tables_.mark(file, mark);
+    for (const auto& [file, mark] : files_) put_mark(tables_, file, mark);
   }
 
  private:
   template <class Visit>
   void each_name(const Visit& visit) const {
-    for (Cursor at = tables_.rows().seek(""); at.valid(); at.next()) {
+    for (Cursor at = tables_.local().tree().seek(""); at.valid(); at.next()) {
       if (key::tag_of(at.key()) != Tag::kDentry) continue;
       const key::Parsed key = *key::parse(at.key());
       visit(InodeId(key.id), key.tail, *decode_dentry(at.value(), InodeId(key.id)));
@@ -63,7 +64,7 @@ class SplitMarks {
 
   const SharedDirectory* mark_of(InodeId directory) const {
     const auto fresh = fresh_.find(directory);
-    return fresh != fresh_.end() ? &fresh->second : tables_.shared(directory);
+    return fresh != fresh_.end() ? &fresh->second : tables_.local().shared(directory);
   }
 
   void set_naming(InodeId directory, Naming naming) {
@@ -81,14 +82,15 @@ class SplitMarks {
       const InodeId id = at->dentry.id;
       if (at->dentry.kind != EntryKind::kDirectory || mark_of(id) != nullptr) continue;
       if (at->name == kTrashName) set_naming(id, Naming::kStamped);
-      if (may_be_bucket(at->name) && tables_.own_use(id).entries == 0)
+      if (may_be_bucket(at->name) && tables_.local().usage().below(id).entries == 0)
         set_naming(id, Naming::kStriped);
     }
   }
 
   void choose_first_namings() {
     set_naming(kRootDirectory, Naming::kAtHome);
-    if (tables_.packs()) set_naming(tables_.packs(), Naming::kNumbered);
+    if (tables_.local().usage().packs())
+      set_naming(tables_.local().usage().packs(), Naming::kNumbered);
     if (will_share_work()) choose_top_namings();
     const auto users = tables_.dentry(kRootDirectory, kUsersDirectory.substr(1));
     if (!users || users->kind != EntryKind::kDirectory) return;
@@ -125,15 +127,15 @@ class SplitMarks {
   }
 
   void share_upwards(InodeId directory) {
-    for (; directory && tables_.shared(directory) == nullptr;
+    for (; directory && tables_.local().shared(directory) == nullptr;
          directory = tables_.parent(directory)) {
       const auto fresh = fresh_.find(directory);
       SharedDirectory mark =
           fresh != fresh_.end() ? fresh->second : SharedDirectory{.scope = slots_, .named_in = {}};
       mark.named_in = named_in_[directory];
       mark.no_old_versions = {will_share_work() && tables_.parent(directory) == kRootDirectory &&
-                              !tables_.old_version_holders().contains(directory)};
-      tables_.mark(directory, mark);
+                              !tables_.backlog().old_version_holders.contains(directory)};
+      put_mark(tables_, directory, mark);
     }
   }
 
@@ -148,18 +150,19 @@ class SplitMarks {
 // Old rows go with their key: to its owner, and to the groups with a copy of its present row.
 Holders holders_of_old_row(const Tables& tables, const Marks& marks, std::string_view old) {
   // Mutant M4504: a split leaves the old rows behind.
-  if (MUTANT("M4504")) return {Slot(tables.group().slots.first), {}};
+  if (MUTANT("M4504")) return {Slot(tables.local().slots().first), {}};
   const std::string key = key::old_key_of(old).key;
   const key::Parsed parsed = *key::parse(key);
   if (parsed.tag == Tag::kShared) return {{}, SlotRange()};
-  if (const auto present = tables.rows().find(key)) return holders_of(parsed, *present, marks);
-  return {last_owner(tables.rows(), parsed), {}};
+  if (const auto present = tables.local().tree().find(key))
+    return holders_of(parsed, *present, marks);
+  return {last_owner(tables.local().tree(), parsed), {}};
 }
 
 }  // namespace
 
 Result<> check_split(const Tables& tables, Slot at) {
-  const GroupRow& group = tables.group();
+  const GroupRow& group = tables.local().group();
   if (group.unconfirmed)
     return fail(Code::kUnavailable, "group {} has just been split; try again in a moment",
                 group.slots.group());
@@ -175,7 +178,7 @@ void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes&
   const auto credits = credits_to_split(tables);
   SplitMarks(tables, at).run(stripe_names, stripes);
   split_credits(tables, credits, GroupId(at.value));
-  GroupRow lower = tables.group();
+  GroupRow lower = tables.local().group();
   GroupRow upper = lower;
   upper.slots.first = at.value;
   upper.automatic = false;
@@ -185,11 +188,11 @@ void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes&
   Tables kept;
   BTree given;
   const auto keep = [&](std::string_view key, std::string_view value) {
-    const auto restored = kept.restore(key, value);
+    const auto restored = kept.store().restore(key, value);
     CHECK(restored.has_value(), "a row of the tables is refused: {}", restored.error());
   };
-  const Marks marks = tables.marks();
-  for (Cursor row = tables.rows().seek(""); row.valid(); row.next()) {
+  const Marks marks = tables.local().marks();
+  for (Cursor row = tables.local().tree().seek(""); row.valid(); row.next()) {
     const key::Parsed key = *key::parse(row.key());
     if (key.tag == Tag::kGroup) continue;
     Holders holders = key.tag == Tag::kOldRow ? holders_of_old_row(tables, marks, row.key())
@@ -201,8 +204,8 @@ void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes&
   }
   kept.put(lower);
   given.put(key::group(upper.slots.group()), pack(upper));
-  kept.finish_restore();
-  kept.split_off() = given.freeze();
+  kept.store().finish_restore();
+  kept.store().split_off() = given.freeze();
   tables = std::move(kept);
 }
 

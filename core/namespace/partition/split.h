@@ -19,7 +19,7 @@ using Stripes = std::map<InodeId, SlotRange>;  // of striped directories
 // kPrecondition, with the reason, if the group cannot be split at this slot now.
 Result<> check_split(const Tables& tables, Slot at);
 
-// Takes as long as a restore of the tables. The new group's rows wait in Tables::split_off().
+// Takes as long as a restore of the tables. The new group's rows wait in RowStore::split_off().
 // `stripes`: for the first split of rows that were partitioned before, the directories that must
 // keep their stripes.
 void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes& stripes = {});

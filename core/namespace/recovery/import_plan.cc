@@ -44,7 +44,7 @@ FinishImport add_batches(const Tables& group, const ImportTarget& target,
   FinishImport finish{.rows = 0, .target = target};
   size_t bytes = 0;
   std::vector<ImportedRow>* batch = nullptr;
-  for (Cursor at = group.rows().seek(""); at.valid(); at.next()) {
+  for (Cursor at = group.local().tree().seek(""); at.valid(); at.next()) {
     const key::Parsed key = *key::parse(at.key());
     if (key.tag != Tag::kShared && !is_exported(key, at.value())) continue;
     if (key.tag == Tag::kNode && target.first_slot != 0) continue;

@@ -229,7 +229,7 @@ class NameMender {
   bool drop_unsound_object_rows() {
     const Tables tables = tables_of(rows_, settings_);
     bool names_dropped = false;
-    for (Cursor at = tables.rows().seek(""); at.valid(); at.next()) {
+    for (Cursor at = tables.local().tree().seek(""); at.valid(); at.next()) {
       const key::Parsed key = *key::parse(at.key());
       if (key.tag == Tag::kFile || check_object_row(tables, key, at.value())) continue;
       rows_.others.erase(std::string(at.key()));

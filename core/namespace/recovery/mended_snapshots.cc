@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/namespace/api/path.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -28,7 +29,7 @@ class RecoveredOwners {
   const SharedDirectory& mark_of(InodeId directory) {
     const auto [known, is_new] = marks_.try_emplace(directory);
     for (size_t i = 0; is_new && i < groups_.size() && known->second.naming == Naming::kAtHome; ++i)
-      known->second = last_mark(groups_[i]->rows(), directory).value_or(SharedDirectory());
+      known->second = last_mark(groups_[i]->local().tree(), directory).value_or(SharedDirectory());
     return known->second;
   }
 
@@ -38,7 +39,7 @@ class RecoveredOwners {
 };
 
 void restore_old_row(Tables& whole, std::string_view key, std::string_view value) {
-  const auto restored = whole.restore(key, value);
+  const auto restored = whole.store().restore(key, value);
   CHECK(restored.has_value(), "an old row of a group is refused: {}", restored.error());
 }
 
@@ -48,10 +49,10 @@ std::vector<std::string> gather_snapshots(const std::vector<const Tables*>& grou
                                           TornRows& rows) {
   std::vector<std::string> lost;
   bool any = false;
-  for (const auto& [number, record] : groups.front()->snapshots().records) {
+  for (const auto& [number, record] : groups.front()->local().snapshots().records) {
     if (!record.directory) continue;
     const auto has_it = [&](const Tables* group) {
-      return group->snapshots().records.contains(number);
+      return group->local().snapshots().records.contains(number);
     };
     if (!std::ranges::all_of(groups, has_it)) {
       lost.push_back(fmt::format("snapshot {} of {} is dropped, because a metadata group lost it",
@@ -63,9 +64,9 @@ std::vector<std::string> gather_snapshots(const std::vector<const Tables*>& grou
   }
   if (!any) return lost;
   for (const Tables* group : groups) {
-    for (const auto& [block, extents] : group->snapshots().named_blocks)
+    for (const auto& [block, extents] : group->local().snapshots().named_blocks)
       rows.in_snapshots.insert(block);
-    for (Cursor at = group->rows().seek(""); at.valid(); at.next()) {
+    for (Cursor at = group->local().tree().seek(""); at.valid(); at.next()) {
       if (key::tag_of(at.key()) != Tag::kFile || !is_in_snapshots(Tag::kFile, at.value())) continue;
       const FileRow file = *decode<FileRow>(at.value());
       for (const Extent& extent : file.extents) rows.in_snapshots.insert(extent.block);
@@ -76,12 +77,13 @@ std::vector<std::string> gather_snapshots(const std::vector<const Tables*>& grou
 
 void add_old_rows(const std::vector<const Tables*>& groups, const std::vector<SlotRange>& slots,
                   Tables& whole) {
-  const SnapshotNumber newest = whole.snapshots().newest();
+  const SnapshotNumber newest = whole.local().snapshots().newest();
   if (newest == 0) return;
   RecoveredOwners owners(groups, slots);
   const KeyInterval all = key::all_old_rows();
   for (const Tables* group : groups) {
-    for (Cursor at = group->rows().seek(all.begin); at.valid() && at.key() < all.end; at.next()) {
+    for (Cursor at = group->local().tree().seek(all.begin); at.valid() && at.key() < all.end;
+         at.next()) {
       const std::string key = key::old_key_of(at.key()).key;
       if (is_tree_row(key::tag_of(key)) && owners.owner_of(*key::parse(key)) == group)
         restore_old_row(whole, at.key(), at.value());
@@ -91,13 +93,13 @@ void add_old_rows(const std::vector<const Tables*>& groups, const std::vector<Sl
     for (Cursor at = rows.seek(""); at.valid(); at.next()) {
       if (!is_tree_row(key::tag_of(at.key()))) continue;
       const std::string key(at.key());
-      const OldRow then = owners.owner_of(*key::parse(key))->row_at(newest, key);
-      if (then != whole.row_at(newest, key))
+      const OldRow then = row_at(owners.owner_of(*key::parse(key))->local(), newest, key);
+      if (then != row_at(whole.local(), newest, key))
         restore_old_row(whole, key::old_row(key, newest), encode(then));
     }
   };
-  save_changes_of(whole.freeze());
-  for (const Tables* group : groups) save_changes_of(group->rows());
+  save_changes_of(whole.store().freeze());
+  for (const Tables* group : groups) save_changes_of(group->local().tree());
 }
 
 }  // namespace dogfs::metadata

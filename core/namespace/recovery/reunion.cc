@@ -33,18 +33,18 @@ Result<SettingsRow> next_settings(const std::vector<const Tables*>& groups) {
 void add_rows(Tables& tables, const BTreeView& rows, std::optional<Tag> only = std::nullopt) {
   for (Cursor at = rows.seek(""); at.valid(); at.next()) {
     if (only && key::tag_of(at.key()) != *only) continue;
-    const auto restored = tables.restore(at.key(), at.value());
+    const auto restored = tables.store().restore(at.key(), at.value());
     CHECK(restored.has_value(), "a row of a group is refused: {}", restored.error());
   }
 }
 
 void restore_own_part(Tables& tables, const Tables& before) {
-  add_rows(tables, before.rows(), Tag::kSession);
+  add_rows(tables, before.local().tree(), Tag::kSession);
   SettingsRow settings = tables.settings();
   settings.trash_clock = before.settings().trash_clock;
   tables.put(settings);
-  GroupRow row = before.group();
-  row.slots = tables.group().slots;
+  GroupRow row = before.local().group();
+  row.slots = tables.local().slots();
   row.unconfirmed = {};
   tables.put(row);
 }
@@ -53,9 +53,9 @@ void restore_own_part(Tables& tables, const Tables& before) {
 Reunion each_by_itself(const std::vector<const Tables*>& groups, const SettingsRow& settings) {
   Reunion out;
   for (const Tables* group : groups) {
-    Tables& tables = out.groups[group->group().slots.group()];
-    add_rows(tables, group->rows());
-    tables.finish_restore();
+    Tables& tables = out.groups[group->local().slots().group()];
+    add_rows(tables, group->local().tree());
+    tables.store().finish_restore();
     tables.put(settings);
   }
   return out;
@@ -73,9 +73,9 @@ void split_among(Tables tables, std::span<const SlotRange> slots, uint64_t strip
   const size_t half = slots.size() / 2;
   split_tables(tables, Slot(slots[half].first), stripe_names, stripes);
   Tables upper;
-  add_rows(upper, *std::exchange(tables.split_off(), std::nullopt));
-  upper.finish_restore();
-  tables.put(GroupRow{.slots = tables.group().slots, .unconfirmed = {}, .expired_at = {}});
+  add_rows(upper, *std::exchange(tables.store().split_off(), std::nullopt));
+  upper.store().finish_restore();
+  tables.put(GroupRow{.slots = tables.local().slots(), .unconfirmed = {}, .expired_at = {}});
   split_among(std::move(tables), slots.first(half), stripe_names, {}, out);
   split_among(std::move(upper), slots.subspan(half), stripe_names, {}, out);
 }
@@ -97,7 +97,7 @@ Result<Reunion> reunite(const std::map<GroupId, StateMachine>& groups) {
         "{} blocks belong to no file; their shards stay for dogfs admin rescue", forgotten));
   Tables whole = tables_of(rows, settings);
   add_old_rows(before, slots, whole);
-  whole.finish_restore();
+  whole.store().finish_restore();
   std::erase_if(rows.stripes, [&](const auto& one) { return !whole.directory(one.first); });
   const Stripes stripes = std::exchange(rows, {}).stripes;
   TRY_VOID(check_invariants(whole));

@@ -2,6 +2,7 @@
 
 #include "core/base/check.h"
 #include "core/namespace/partition/join.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/packing.h"
 
 namespace dogfs::metadata {
@@ -72,12 +73,12 @@ void gather_row(TornRows& out, const key::Parsed& key, std::string_view value, b
 }  // namespace
 
 Result<std::vector<SlotRange>> slots_in_force(const std::vector<const Tables*>& groups) {
-  if (groups.empty() || groups.front()->group().slots.first != 0)
+  if (groups.empty() || groups.front()->local().slots().first != 0)
     return fail(Code::kPrecondition, "no survivor holds group 0");
   std::vector<SlotRange> slots;
   for (size_t i = 0; i < groups.size(); ++i) {
-    const SlotRange claimed = groups[i]->group().slots;
-    const uint32_t end = i + 1 < groups.size() ? groups[i + 1]->group().slots.first : kSlots;
+    const SlotRange claimed = groups[i]->local().slots();
+    const uint32_t end = i + 1 < groups.size() ? groups[i + 1]->local().slots().first : kSlots;
     if (uint32_t{claimed.last} + 1 < end)
       return fail(Code::kPrecondition, "no survivor holds group {}", claimed.last + 1);
     slots.push_back({claimed.first, static_cast<uint16_t>(end - 1)});
@@ -110,12 +111,12 @@ Tables tables_of(const TornRows& rows, const SettingsRow& settings) {
   Tables tables;
   tables.put(settings);
   const auto add = [&tables](std::string_view key, std::string_view value) {
-    const auto restored = tables.restore(key, value);
+    const auto restored = tables.store().restore(key, value);
     CHECK(restored.has_value(), "a row of a group is refused: {}", restored.error());
   };
   for (const auto& [id, row] : rows.tree.directories) add(key::directory(id), encode(row));
   for (const auto& [file, row] : rows.tree.files)
-    add(key::file(file), encode(row, tables.keeps_objects()));
+    add(key::file(file), encode(row, keeps_objects(tables)));
   for (const auto& [name, row] : rows.tree.names)
     add(key::dentry(name.first, name.second), encode(row, name.first));
   for (const auto& [id, row] : rows.blocks) add(key::block(id), encode(row));

@@ -123,13 +123,13 @@ Result<> check_packs(const Contents& all, const Tables& tables) {
   for (const auto& [id, row] : all.directories) {
     if (!row.packs) continue;
     const auto named = all.dentries.find({kRootDirectory, std::string(kPacksDirectory.substr(1))});
-    const bool there = row.parent == kRootDirectory && id == tables.packs() &&
+    const bool there = row.parent == kRootDirectory && id == tables.local().usage().packs() &&
                        named != all.dentries.end() && named->second.id == id;
     if (!there) return broken("directory {} of packs is not the one that packs are in", id);
   }
   int64_t packs = 0;
   for (const auto& [place, entry] : all.dentries) {
-    if (!tables.packs() || place.first != tables.packs()) continue;
+    if (!tables.local().usage().packs() || place.first != tables.local().usage().packs()) continue;
     const auto file = all.files.find(entry.file());
     if (entry.kind != EntryKind::kFile || file == all.files.end()) {
       return broken("{} in the directory of packs is no file", place.second);
@@ -458,22 +458,23 @@ Result<> check_sessions(const Contents& all, const Tables& tables) {
     if (results != session.results) {
       return broken("client {} has {} results and counts {}", client, results, session.results);
     }
-    const auto known = tables.sessions().find(client);
-    if (known == tables.sessions().end() || known->second != session) {
+    const auto known = tables.local().leases().sessions().find(client);
+    if (known == tables.local().leases().sessions().end() || known->second != session) {
       return broken("session {} is not known as its row says", client);
     }
   }
-  if (tables.sessions().size() != all.sessions.size()) return broken("a session too many is known");
+  if (tables.local().leases().sessions().size() != all.sessions.size())
+    return broken("a session too many is known");
   return {};
 }
 
 // What waits in the outbox waits there once.
 Result<> check_outbox(const Contents& all, const Tables& tables) {
-  if (tables.removals().size() != all.trees.size() + all.dropped.size()) {
+  if (tables.backlog().removals.size() != all.trees.size() + all.dropped.size()) {
     return broken("removals miscounted");
   }
   uint64_t garbage = 0;
-  for (const auto& [slot, count] : tables.garbage_slots()) garbage += count;
+  for (const auto& [slot, count] : tables.local().work().garbage_slots()) garbage += count;
   if (garbage != all.garbage.size()) return broken("garbage slots miscounted");
   return {};
 }
@@ -512,8 +513,9 @@ Result<> check_append_sets(const Contents& all, const Tables& tables) {
     if (block.has_log()) appends.insert(id);
     if (!block.append->former.empty()) formers.insert(id);
   }
-  if (tables.appends() != appends) return broken("blocks of appends miscounted");
-  if (tables.formers() != formers) return broken("blocks with former generations miscounted");
+  if (tables.local().work().appends() != appends) return broken("blocks of appends miscounted");
+  if (tables.local().work().formers() != formers)
+    return broken("blocks with former generations miscounted");
   return {};
 }
 
@@ -525,7 +527,7 @@ Result<> check_sparse(const Contents& all, const Tables& tables) {
     if (ranges == 0 || copies.emplace(place.first, ranges, bytes).second)
       live[place.first] += bytes;
   }
-  const RewriteIndex& index = tables.rewrites();
+  const RewriteIndex& index = tables.local().rewrites();
   size_t sparse = 0;
   uint64_t dead = 0;
   for (const auto& [id, bytes] : live) {
@@ -546,11 +548,13 @@ Result<> check_sparse(const Contents& all, const Tables& tables) {
 Result<> check_derived(const Contents& all, const Tables& tables) {
   TRY_VOID(check_append_sets(all, tables));
   TRY_VOID(check_sparse(all, tables));
-  if (tables.counters() != tables.scan_counters()) return broken("counters differ from a scan");
+  if (tables.local().counters() != tables.local().recount_counters())
+    return broken("counters differ from a scan");
   const auto uploads = std::ranges::count_if(
       all.files, [](const auto& file) { return file.second.state == FileState::kUpload; });
-  if (tables.uploads().size() != static_cast<size_t>(uploads)) return broken("uploads miscounted");
-  for (const auto& [file, upload] : tables.uploads()) {
+  if (tables.local().leases().uploads().size() != static_cast<size_t>(uploads))
+    return broken("uploads miscounted");
+  for (const auto& [file, upload] : tables.local().leases().uploads()) {
     const auto row = all.files.find(file);
     if (row == all.files.end() || row->second.client != upload.client ||
         row->second.epoch != upload.epoch) {
@@ -564,20 +568,22 @@ Result<> check_derived(const Contents& all, const Tables& tables) {
   for (const auto& [directory, row] : all.directories) {
     if (tables.layout(directory) != row.layout()) return broken("the layout of {}", directory);
   }
-  const auto scan = tables.scan_uses();
+  const auto scan = tables.local().recount_usage();
   for (const auto& [directory, use] : scan.uses) {
     if (use != tables.use(directory)) return broken("what directory {} holds", directory);
   }
-  if (tables.unsealed() != scan.unsealed) return broken("files with an open end miscounted");
-  if (tables.unfinished() != scan.unfinished) return broken("unfinished versions miscounted");
-  if (!tables.space_adds_up()) return broken("space miscounted");
+  if (tables.local().usage().unsealed() != scan.unsealed)
+    return broken("files with an open end miscounted");
+  if (tables.local().usage().unfinished() != scan.unfinished)
+    return broken("unfinished versions miscounted");
+  if (!tables.local().space_adds_up()) return broken("space miscounted");
   return {};
 }
 
 }  // namespace
 
 Result<> check_invariants(const Tables& tables) {
-  const Contents all = read(tables.rows());
+  const Contents all = read(tables.local().tree());
   TRY_VOID(check_rows(all, tables));
   TRY_VOID(check_sessions(all, tables));
   return check_derived(all, tables);
@@ -598,7 +604,7 @@ ImportCheck::~ImportCheck() = default;
 // a step is the same whenever it is taken.
 Result<> ImportCheck::read_some(const Tables& tables, uint64_t rows_expected) {
   Parts& p = *parts_;
-  auto at = tables.rows().seek(p.position.empty() ? "" : p.position + std::string(1, '\0'));
+  auto at = tables.local().tree().seek(p.position.empty() ? "" : p.position + std::string(1, '\0'));
   for (size_t seen = 0; at.valid() && seen < limits::kImportRowsMax; at.next()) {
     const auto parsed = *key::parse(at.key());
     if (!is_exported(parsed, at.value())) continue;

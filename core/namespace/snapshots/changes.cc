@@ -17,6 +17,7 @@
 #include "core/namespace/rules/objects/native.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -40,7 +41,7 @@ class ChangeFinder {
   SnapshotChanges page() && {
     std::string key = query_.files.empty() ? scan_old_rows() : scan_names();
     if (!source_.wants().empty()) hinder({});
-    const SlotRange slots = own_.group().slots;
+    const SlotRange slots = own_.local().slots();
     const SlotRange searched =
         query_.files.empty() ? SlotRange() : slots_of_names(top_, source_.mark(from_, top_));
     if (!key.empty())
@@ -60,7 +61,7 @@ class ChangeFinder {
   std::string scan_old_rows() {
     const KeyInterval all = key::all_old_rows();
     std::string compared;
-    for (Cursor at = own_.rows().seek(std::max(all.begin, query_.position.key));
+    for (Cursor at = own_.unguarded().tree().seek(std::max(all.begin, query_.position.key));
          at.valid() && at.key() < all.end; at.next()) {
       const SnapshotNumber number = key::number_of_old(at.key());
       if (number >= from_ && number < query_.until) {
@@ -90,9 +91,11 @@ class ChangeFinder {
     const InodeId id(parsed.id);
     if (parsed.tag != Tag::kDentry && parsed.tag != Tag::kFile && parsed.tag != Tag::kDirectory)
       return;
-    if (own_.partitioned() && !own_.owns_slot(last_owner(own_.rows(), parsed))) return;
-    const OldRow before = own_.row_at(from_, key);
-    const OldRow after = own_.row_at(query_.until, key);
+    if (own_.local().partitioned() &&
+        !own_.local().owns_slot(last_owner(own_.unguarded().tree(), parsed)))
+      return;
+    const OldRow before = row_at(own_.unguarded(), from_, key);
+    const OldRow after = row_at(own_.unguarded(), query_.until, key);
     if (before == after) return;
     if (parsed.tag == Tag::kDentry) {
       add(id, parsed.tail, {{}, kind_of(parsed, before), kind_of(parsed, after)});
@@ -208,11 +211,11 @@ QueryResponse page_of_changes(SnapshotView& view, const SnapshotChangesQuery& qu
   const uint32_t slot = query.position.first_slot;
   if (slot >= kSlots || query.until < view.snapshot())
     return fail(Code::kInvalid, "a query for changes needs a slot, and the earlier snapshot first");
-  if (!own.owns_slot(Slot(static_cast<uint16_t>(slot))))
+  if (!own.local().owns_slot(Slot(static_cast<uint16_t>(slot))))
     return Referral{{.slot = slot, .directory = {}}};
   for (const SnapshotNumber number : {view.snapshot(), query.until}) {
-    const auto record = own.snapshots().records.find(number);
-    if (record == own.snapshots().records.end()) return fail(no_such_snapshot(number));
+    const auto record = own.local().snapshots().records.find(number);
+    if (record == own.local().snapshots().records.end()) return fail(no_such_snapshot(number));
     if (!is_at_or_below(query.path, record->second.path))
       return fail(Code::kInvalid, "snapshot {} has only {}, not all of {}",
                   shown(record->second.name), shown(record->second.path), shown(query.path));

@@ -8,6 +8,8 @@
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/rules/snapshots/records.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/row_check.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -19,7 +21,7 @@ constexpr uint32_t kSnapshotNamesBelow = 4;
 class SnapshotRowSender {
  public:
   SnapshotRowSender(const Tables& tables, RowBudget budget)
-      : tables_(tables), budget_(budget), out_{tables.group().slots} {}
+      : tables_(tables), budget_(budget), out_{tables.local().slots()} {}
 
   Result<SnapshotRows> send(std::vector<SnapshotWant> wants) && {
     for (SnapshotWant& want : wants) {
@@ -41,7 +43,7 @@ class SnapshotRowSender {
                              end <= key::all_of(key::id_of(begin), Tag::kDentry).end;
     if (want.names > 0 ? !is_of_names : !key::parse(begin))
       return fail(Code::kInvalid, "a read of a snapshot asks for a malformed key");
-    if (want.snapshot != 0 && !tables_.snapshots().records.contains(want.snapshot))
+    if (want.snapshot != 0 && !tables_.local().snapshots().records.contains(want.snapshot))
       return fail(no_such_snapshot(want.snapshot));
     if (want.snapshot == 0 && key::tag_of(begin) != Tag::kBlock &&
         hindrance_of([&] { require_readable(tables_, begin); }))
@@ -54,14 +56,14 @@ class SnapshotRowSender {
     const std::string& key = want.keys.begin;
     if (want.names > 0) return scan(want);
     add(want.snapshot, key,
-        want.snapshot == 0 ? OldRow{std::string(tables_.rows().find(key).value_or(""))}
-                           : tables_.row_at(want.snapshot, key),
+        want.snapshot == 0 ? OldRow{std::string(tables_.unguarded().tree().find(key).value_or(""))}
+                           : row_at(tables_.unguarded(), want.snapshot, key),
         want.levels);
     return true;
   }
 
   bool scan(SnapshotWant& want) {
-    const auto mark = last_mark(tables_.rows(), InodeId(key::id_of(want.keys.begin)));
+    const auto mark = last_mark(tables_.unguarded().tree(), InodeId(key::id_of(want.keys.begin)));
     SnapshotNameCursor at(tables_, want.snapshot, want.keys, mark ? &*mark : nullptr);
     for (bool goes_on = true; at.valid() && goes_on; at.next()) {
       if (!at.value().empty()) {
@@ -85,16 +87,16 @@ class SnapshotRowSender {
     const DentryRow entry = *decode_dentry(row.value, id);
     const std::string named =
         entry.kind == EntryKind::kFile ? key::file(entry.file()) : key::directory(entry.id);
-    if (const OldRow held = tables_.row_at(snapshot, named);
-        held.exists() && tables_.knows_policy_of(named, held))
+    if (const OldRow held = row_at(tables_.unguarded(), snapshot, named);
+        held.exists() && knows_policy_of(tables_.unguarded(), named, held))
       add(snapshot, named, held, levels);
   }
 
   void add_to_directory(SnapshotNumber snapshot, InodeId id, uint32_t levels) {
-    if (const auto mark = last_mark(tables_.rows(), id))
+    if (const auto mark = last_mark(tables_.unguarded().tree(), id))
       out_.rows.push_back({snapshot, key::shared(id), {pack(*mark)}});
-    if (!tables_.owns(id)) return;
-    add(snapshot, key::times(id), tables_.row_at(snapshot, key::times(id)), 0);
+    if (!tables_.local().owns(id)) return;
+    add(snapshot, key::times(id), row_at(tables_.unguarded(), snapshot, key::times(id)), 0);
     if (levels == 0 || !has_room()) return;
     SnapshotWant below{
         snapshot, {}, key::all_of(id.value, Tag::kDentry), kSnapshotNamesBelow, levels - 1};
@@ -128,7 +130,7 @@ FetchedRows::Group& FetchedRows::learn(SlotRange slots) {
 Result<> FetchedRows::add(SnapshotRows sent) {
   Group& group = learn(sent.slots);
   for (auto& [snapshot, key, row] : sent.rows) {
-    if (row.exists()) TRY_VOID(Tables::check(key, row.value));
+    if (row.exists()) TRY_VOID(check_stored_row(key, row.value));
     rows[snapshot].insert_or_assign(std::move(key), std::move(row));
   }
   std::map<SnapshotNumber, std::vector<KeyInterval>> scanned;
@@ -146,13 +148,13 @@ const FetchedRows::Group* FetchedRows::group_of(Slot slot) const {
 
 SnapshotNameCursor::SnapshotNameCursor(const Tables& tables, SnapshotNumber snapshot,
                                        const KeyInterval& keys, const SharedDirectory* mark)
-    : slots_(tables.group().slots),
+    : slots_(tables.local().slots()),
       mark_(mark),
       snapshot_(snapshot),
       end_(keys.end),
       old_end_(key::old_row(keys.end, 0)),
-      present_(tables.rows().seek(keys.begin)),
-      old_(tables.rows().seek(key::old_row(keys.begin, 0))) {
+      present_(tables.unguarded().tree().seek(keys.begin)),
+      old_(tables.unguarded().tree().seek(key::old_row(keys.begin, 0))) {
   next();
 }
 

@@ -16,11 +16,11 @@ bool is_needed_everywhere(Tag tag, bool exists) {
 }
 
 void OldRowJudge::judge(const OldKey& from, std::vector<std::string>& unneeded) {
-  const auto& records = source_.own().snapshots().records;
+  const auto& records = source_.own().local().snapshots().records;
   const key::Parsed key = *key::parse(from.key);
   const std::string first = key::old_row(from.key, 0);
   SnapshotNumber number = 0;
-  for (Cursor at = source_.own().rows().seek(first);
+  for (Cursor at = source_.own().unguarded().tree().seek(first);
        at.valid() && key::is_same_old_key(first, at.key()); at.next()) {
     const SnapshotNumber before = std::exchange(number, key::number_of_old(at.key()));
     if (number < from.number) continue;
@@ -37,16 +37,17 @@ void OldRowJudge::judge(const OldKey& from, std::vector<std::string>& unneeded) 
 bool OldRowJudge::is_exported_between(SnapshotNumber after, SnapshotNumber last) {
   if (!exported_) {
     exported_.emplace();
-    for (const auto& [number, record] : root_.snapshots().records)
+    for (const auto& [number, record] : root_.local().snapshots().records)
       exported_->insert(record.deleted_since.begin(), record.deleted_since.end());
   }
   return exported_->upper_bound(after) != exported_->upper_bound(last);
 }
 
 bool OldRowJudge::needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row) {
-  const auto found = root_.snapshots().records.find(snapshot);
+  const auto found = root_.local().snapshots().records.find(snapshot);
   // Mutant M4507: pruning ignores a snapshot that is not complete yet.
-  if (found == root_.snapshots().records.end() || !found->second.directory) return !MUTANT("M4507");
+  if (found == root_.local().snapshots().records.end() || !found->second.directory)
+    return !MUTANT("M4507");
   const TreeSnapshot& record = found->second;
   if (is_needed_everywhere(key.tag, row.exists())) return true;
   if (key.tag != Tag::kFile) {

@@ -5,6 +5,7 @@
 #include "core/namespace/partition/hindrance.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -19,7 +20,7 @@ constexpr uint32_t kFirstSnapshotReach = 16;
 
 SnapshotSource::SnapshotSource(const Tables& own, FetchedRows& fetched)
     : own_(own), fetched_(fetched) {
-  fetched_.learn(own.group().slots);
+  fetched_.learn(own.local().slots());
 }
 
 uint32_t SnapshotSource::reach() const {
@@ -45,13 +46,15 @@ std::optional<OldRow> SnapshotSource::try_row(SnapshotNumber snapshot, const std
   if (const auto known = fetched.find(key); known != fetched.end()) return known->second;
   const key::Parsed parsed = *key::parse(key);
   if (snapshot == 0 && parsed.tag != Tag::kBlock) require_readable(own_, key);
-  OldRow held = snapshot == 0 ? OldRow{std::string(own_.rows().find(key).value_or(""))}
-                              : own_.row_at(snapshot, key);
-  if (!own_.partitioned() || (held.exists() && own_.knows_policy_of(key, held))) return held;
+  OldRow held = snapshot == 0 ? OldRow{std::string(own_.unguarded().tree().find(key).value_or(""))}
+                              : row_at(own_.unguarded(), snapshot, key);
+  if (!own_.local().partitioned() ||
+      (held.exists() && knows_policy_of(own_.unguarded(), key, held)))
+    return held;
   const bool may_be_spread = is_name_key(parsed) && snapshot != 0;
   const Slot owner =
       owning_slot(parsed, may_be_spread ? mark(snapshot, InodeId(parsed.id)) : nullptr);
-  if (own_.owns_slot(owner) || unscanned(fetched_.group_of(owner), snapshot, key) != key)
+  if (own_.local().owns_slot(owner) || unscanned(fetched_.group_of(owner), snapshot, key) != key)
     return held;
   want(snapshot, SlotRange::of(owner), {key, {}}, 0);
   return std::nullopt;
@@ -64,24 +67,25 @@ OldRow SnapshotSource::row(SnapshotNumber snapshot, const std::string& key) {
 }
 
 const SharedDirectory* SnapshotSource::mark(SnapshotNumber snapshot, InodeId directory) {
-  if (!own_.partitioned()) return nullptr;
-  const SharedDirectory* present = own_.shared(directory);
-  if (present != nullptr || (own_.owns(directory) && own_.parent(directory))) return present;
+  if (!own_.local().partitioned()) return nullptr;
+  const SharedDirectory* present = own_.unguarded().shared(directory);
+  if (present != nullptr || (own_.local().owns(directory) && own_.parent(directory)))
+    return present;
   auto known = marks_.find({snapshot, directory});
   if (known == marks_.end()) {
-    if (!own_.owns(directory)) row(snapshot, key::directory(directory));
+    if (!own_.local().owns(directory)) row(snapshot, key::directory(directory));
     const auto& fetched = fetched_.rows[snapshot];
     const auto sent = fetched.find(key::shared(directory));
     const auto mark = sent != fetched.end() && sent->second.exists()
                           ? *unpack<SharedDirectory>(sent->second.value)
-                          : last_mark(own_.rows(), directory);
+                          : last_mark(own_.unguarded().tree(), directory);
     known = marks_.try_emplace({snapshot, directory}, mark).first;
   }
   return known->second ? &*known->second : nullptr;
 }
 
 void SnapshotSource::scan_own(SnapshotNumber snapshot, const KeyInterval& keys, Name& least) {
-  const SlotRange slots = own_.group().slots;
+  const SlotRange slots = own_.local().slots();
   const std::string& from = unscanned(fetched_.group_of(Slot(slots.first)), snapshot, keys.begin);
   if (from >= least.key) return;
   SnapshotNameCursor at(own_, snapshot, {from, least.key},
@@ -104,7 +108,7 @@ std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber sn
        ++at)
     if (at->second.exists() && slots.contains(owning_slot(*key::parse(at->first), naming)))
       least = {at->first, at->second.value};
-  if (slots.meets(own_.group().slots)) scan_own(snapshot, keys, least);
+  if (slots.meets(own_.local().slots())) scan_own(snapshot, keys, least);
 
   // Each other group must vouch that it has no name before the least.
   const size_t wanted = wants_.size();
@@ -115,7 +119,7 @@ std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber sn
     next = behind == fetched_.groups.end() ? kSlots : behind->first.value;
     if (group != nullptr) next = uint32_t{group->slots.last} + 1;
     const std::string& from = unscanned(group, snapshot, keys.begin);
-    if (own_.owns_slot(slot) || from >= least.key) continue;
+    if (own_.local().owns_slot(slot) || from >= least.key) continue;
     const auto last = static_cast<uint16_t>(std::min<uint32_t>(next - 1, slots.last));
     // Only the scan that the read waits for reaches far.
     want(snapshot, {slot.value, last}, {from, keys.end},

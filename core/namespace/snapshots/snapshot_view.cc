@@ -18,6 +18,8 @@
 #include "core/namespace/rules/objects/object_reads.h"
 #include "core/namespace/rules/objects/request_checks.h"
 #include "core/namespace/rules/snapshots/records.h"
+#include "core/namespace/store/access/id_allocation.h"
+#include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/tables.h"
@@ -46,16 +48,17 @@ SnapshotView::SnapshotView(SnapshotSource& source, const TreeSnapshot& record)
       machine_(Tables::view_over(source.own(), source.own().settings().trash_clock), LogIndex()),
       tables_(machine_.tables()) {
   shown_.todays_bucket = std::bind_front(&SnapshotView::todays_bucket, this);
-  tables_.show(&shown_);
-  tables_.set_guard(this);
+  tables_.store().show(&shown_);
+  tables_.store().set_guard(this);
 }
 
 Result<> SnapshotView::run(SnapshotSource& source, SnapshotNumber snapshot,
                            const std::function<void(SnapshotView&)>& read) {
   if (source.own().settings().importing)
     return fail(Code::kUnavailable, "an import is under way; try again later");
-  const auto record = source.own().snapshots().records.find(snapshot);
-  if (record == source.own().snapshots().records.end()) return fail(no_such_snapshot(snapshot));
+  const auto record = source.own().local().snapshots().records.find(snapshot);
+  if (record == source.own().local().snapshots().records.end())
+    return fail(no_such_snapshot(snapshot));
   SnapshotView view(source, record->second);
   const auto hindrance = hindrance_of([&] { read(view); });
   if (!hindrance) return {};
@@ -91,7 +94,7 @@ bool SnapshotView::shows(const key::Parsed& name) {
   if (const auto only = only_names_.find(directory); only != only_names_.end())
     return name.tag == Tag::kDentry && std::ranges::count(only->second, name.tail) > 0;
   return directory != shared_out_ ||
-         tables_.owns_slot(owning_slot(name, tables_.shared(directory)));
+         tables_.local().owns_slot(owning_slot(name, tables_.unguarded().shared(directory)));
 }
 
 void SnapshotView::read(const std::string& key) {
@@ -99,7 +102,7 @@ void SnapshotView::read(const std::string& key) {
   if (!parsed || (is_name_key(*parsed) && !shows(*parsed)) || known_.contains(key)) return;
   if (is_name_key(*parsed)) read(key::directory(InodeId(parsed->id)));
   if (parsed->tag == Tag::kRingKey)
-    load(key, {std::string(source_.own().rows().find(key).value_or(""))});
+    load(key, {std::string(source_.own().unguarded().tree().find(key).value_or(""))});
   else if (is_tree_row(parsed->tag) || parsed->tag == Tag::kBlock)
     load(key, source_.row(parsed->tag == Tag::kBlock ? 0 : snapshot(), key));
 }
@@ -117,7 +120,7 @@ void SnapshotView::load(const std::string& key, OldRow row) {
   if (tag == Tag::kDirectory) {
     const InodeId id(key::id_of(key));
     if (const SharedDirectory* mark = source_.mark(snapshot(), id))
-      tables_.load(key::shared(id), pack(*mark));
+      tables_.store().load(key::shared(id), pack(*mark));
     if (!row.name.empty()) shown_.directory_names[id] = std::move(row.name);
   } else if (tag == Tag::kFile) {
     FileRow file = *decode<FileRow>(row.value);
@@ -137,7 +140,7 @@ void SnapshotView::load(const std::string& key, OldRow row) {
       row.value = encode(file, true);
     }
   }
-  tables_.load(key, row.value);
+  tables_.store().load(key, row.value);
 }
 
 void SnapshotView::read_first(const KeyInterval& keys, SlotRange slots) {
@@ -148,7 +151,7 @@ void SnapshotView::read_first(const KeyInterval& keys, SlotRange slots) {
     for (const std::string& name : only->second) read(key::dentry(directory, name));
     return;
   }
-  if (const SlotRange own = tables_.group().slots; directory == shared_out_) {
+  if (const SlotRange own = tables_.local().slots(); directory == shared_out_) {
     if (!slots.meets(own)) return;
     slots = own;
   }
@@ -174,7 +177,7 @@ std::optional<DirectoryRow> SnapshotView::todays_bucket(std::string_view name, I
 void SnapshotView::want_neighbours(const std::string& missing) {
   const bool is_block = key::tag_of(missing) == Tag::kBlock;
   if (files_.empty() || (!is_block && key::tag_of(missing) != Tag::kFile)) return;
-  const FileRow file = *decode<FileRow>(*tables_.rows().find(files_.back()));
+  const FileRow file = *decode<FileRow>(*tables_.unguarded().tree().find(files_.back()));
   if (!is_block) {
     for (const FileHandle link : file.posix.links) source_.try_row(snapshot(), key::file(link));
     return;
@@ -192,7 +195,7 @@ void SnapshotView::want_next_entries(Scan scan) {
     if (!name) return;
     scan.rest.begin = name->key + '\0';
     const DentryRow entry = *decode_dentry(name->value, InodeId(key::id_of(name->key)));
-    if (tables_.owns(entry.id)) continue;
+    if (tables_.local().owns(entry.id)) continue;
     const bool is_file = entry.kind == EntryKind::kFile;
     const std::string named = is_file ? key::file(entry.file()) : key::directory(entry.id);
     if (!source_.try_row(snapshot(), named) || is_file) continue;
@@ -208,13 +211,14 @@ void SnapshotView::want_next_entries(Scan scan) {
 std::optional<Elsewhere> SnapshotView::better_group() const {
   if (source_.wants().size() != 1 || !scans_.empty()) return std::nullopt;
   const SnapshotWant& want = source_.wants().front();
-  if (want.snapshot == 0 || want.slots.size() > 1 || tables_.group().slots.meets(want.slots))
+  if (want.snapshot == 0 || want.slots.size() > 1 || tables_.local().slots().meets(want.slots))
     return std::nullopt;
   if (known_.empty()) return Elsewhere{.slot = want.slots.first, .directory = {}};
   if (key::tag_of(want.keys.begin) != Tag::kDentry) return std::nullopt;
   const InodeId directory(key::id_of(want.keys.begin));
-  const SlotRange names = slots_of_names(directory, tables_.shared(directory));
-  return Elsewhere{want.slots.first, directory, tables_.depth(directory), names.first, names.last};
+  const SlotRange names = slots_of_names(directory, tables_.unguarded().shared(directory));
+  return Elsewhere{want.slots.first, directory, tables_.unguarded().usage().depth(directory),
+                   names.first, names.last};
 }
 
 // --- Shares ---
@@ -224,7 +228,7 @@ std::optional<InodeId> SnapshotView::focus_on_keys(const ObjectsQuery& query) {
   source_.descend();
   const InodeId bucket = find_bucket(tables_, query.bucket).id;
   if (!bucket || (query.versions && tables_.bucket(bucket).versioning != Versioning::kNever &&
-                  tables_.old_versions(bucket)))
+                  find_old_versions(tables_, bucket)))
     return std::nullopt;
   std::vector<std::string> names = directories_of_prefix(query.range.prefix);
   names.emplace_back(kLastPiece);
@@ -235,7 +239,7 @@ std::optional<InodeId> SnapshotView::focus_on_keys(const ObjectsQuery& query) {
 }
 
 std::optional<Spread> SnapshotView::focus(const Query& query) {
-  if (!tables_.partitioned()) return std::nullopt;
+  if (!tables_.local().partitioned()) return std::nullopt;
   std::optional<InodeId> directory;
   if (const auto* keys = std::get_if<ObjectsQuery>(&query)) directory = focus_on_keys(*keys);
   if (const auto* list = std::get_if<ListQuery>(&query))
@@ -244,7 +248,7 @@ std::optional<Spread> SnapshotView::focus(const Query& query) {
       directory = entry->id;
   if (!directory || only_names_.contains(*directory)) return std::nullopt;
   read(key::directory(*directory));
-  const SlotRange slots = slots_of_names(*directory, tables_.shared(*directory));
+  const SlotRange slots = slots_of_names(*directory, tables_.unguarded().shared(*directory));
   if (slots.size() == 1) return std::nullopt;
   shared_out_ = *directory;
   return Spread{slots, *directory};
@@ -254,7 +258,7 @@ Share SnapshotView::share_of_keys(ObjectsQuery query, const Portion& portion) co
   query.range.limit = std::min(query.range.limit, portion.usual);
   if (query.range.limit == 0) return {KeyListing{ObjectOutcome::kDone}};
   InodeId bucket = shared_out_;  // focus() has come down from the bucket
-  while (tables_.depth(bucket) > 1) bucket = tables_.parent(bucket);
+  while (tables_.unguarded().usage().depth(bucket) > 1) bucket = tables_.parent(bucket);
   Share share;
   KeyPage page(query.range);
   page.markers = &share.notes.markers;
@@ -262,8 +266,9 @@ Share SnapshotView::share_of_keys(ObjectsQuery query, const Portion& portion) co
   walk.skip_to(page.floor());
   while (const auto found = walk.next(query.range.prefix)) {
     // Every group meets the directory's own key.
-    const bool is_foreign = found->home.directory == shared_out_ &&
-                            !tables_.owns_slot(tables_.slot_of_name(shared_out_, found->home.name));
+    const bool is_foreign =
+        found->home.directory == shared_out_ &&
+        !tables_.local().owns_slot(slot_of_name(tables_, shared_out_, found->home.name));
     if (!is_foreign && !list_key(tables_, query, *found, walk, page)) break;
   }
   share.answer = std::move(page.out);

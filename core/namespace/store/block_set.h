@@ -61,7 +61,7 @@ class BlockSet {
     word |= bits;
   }
 
-  std::map<uint64_t, uint64_t> words_;  // none is 0
+  std::map<uint64_t, uint64_t> words_;  // bitmaps of 64 ids each; no bitmap is empty
   size_t size_ = 0;
 };
 

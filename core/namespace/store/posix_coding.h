@@ -7,7 +7,7 @@
 
 namespace dogfs::metadata {
 
-// Writes nothing for a file that has neither.
+// Writes nothing for a file that has no pieces and a default PosixRow.
 void put_posix(Encoder& out, const FileRow& file);
 void read_posix(RowReader& in, FileRow& file);
 

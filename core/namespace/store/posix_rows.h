@@ -15,12 +15,12 @@ namespace dogfs::metadata {
 
 enum class PieceKind : uint8_t {
   kHole = 0,
-  kExtents = 1,  // its stored bytes are the next bytes of the row's extents
-  kInline = 2,   // they lie in the row's content
-  kSpan = 3,     // another row has its pieces
+  kExtents = 1,  // the piece's bytes are the next bytes of the row's extents
+  kInline = 2,   // the piece's bytes are in the row's content
+  kSpan = 3,     // another row, a span, lists the pieces of this range
 };
 
-// A stretch of a file. Its offset follows from the lengths of the pieces before it.
+// A range of a file. Its offset follows from the lengths of the pieces before it.
 struct Piece {
   PieceKind kind = PieceKind::kHole;
   uint64_t length = 0;  // plain bytes
@@ -35,13 +35,13 @@ struct Piece {
     if (!has_bytes()) return 0;
     return sealed ? sealed->stored_bytes(length) : length;
   }
-  // Its bytes that lie in no hole, and of those the bytes that are not encrypted.
+  // The number of bytes outside holes, and the number of those that are not encrypted.
   uint64_t data_bytes() const { return has_bytes() ? length : span_data_bytes; }
   uint64_t plain_bytes() const { return has_bytes() && !sealed ? length : span_plain_bytes; }
   bool operator==(const Piece&) const = default;
 };
 
-// Where the name of a file lies.
+// The directory and the name of a file.
 struct NamePlace {
   InodeId directory;
   std::string name;
@@ -49,7 +49,7 @@ struct NamePlace {
   bool operator==(const NamePlace&) const = default;
 };
 
-// Makes a row a further name of another file. It repeats what listings show of that file.
+// Makes a row a hard link to another file. It repeats the attributes that listings show.
 struct HardLink {
   FileHandle file;
   uint32_t more_names = 0;
@@ -60,28 +60,28 @@ struct HardLink {
   bool operator==(const HardLink&) const = default;
 };
 
-// The pins on the bytes that a file had at some count of its cuts.
+// Counts the pins on one generation of a file's contents.
 struct HeldBytes {
   uint64_t cuts = 0;
   uint32_t pins = 0;
-  FileHandle span = {};  // has those bytes, once the file has others
+  FileHandle span = {};  // keeps these contents after the file is overwritten
   bool operator==(const HeldBytes&) const = default;
 };
 
 struct PosixRow {
   FileType type = FileType::kRegular;
   uint64_t device = 0;
-  std::optional<WallTime> changed = {};  // absent: when it was modified
+  std::optional<WallTime> changed = {};  // ctime; absent: the modification time
   std::optional<NamePlace> place = {};   // of a file that was moved, or has several names
-  std::vector<FileHandle> links = {};    // the rows of its further names
+  std::vector<FileHandle> links = {};    // the rows of the file's hard links
   std::optional<HardLink> link = {};
   uint32_t claims = 0;
   std::vector<FileLock> locks = {};
-  std::vector<HeldBytes> held = {};  // by cuts
+  std::vector<HeldBytes> held = {};  // sorted by content generation
   uint64_t writer = 0;               // of a version that is not finished (WriteInode::writer)
   bool lingers = false;              // it was removed a moment ago, and a mount may have it open
   uint32_t sharers = 0;              // of a span: the pieces and HeldBytes that name it
-  // The locks of expired claims, oldest first, until another owner gets a lock in their way.
+  // File locks whose leases expired, oldest first. Each stays until a conflicting lock is granted.
   std::vector<FileLock> lapsed_locks = {};
   uint64_t lock_changes = 0;      // tells a mount whether other mounts have used the locks
   std::string claimed_path = {};  // of a claim, for display
@@ -98,7 +98,7 @@ struct MountRow {
   bool operator==(const MountRow&) const = default;
 };
 
-// Lies apart from the directory's row, which other groups may hold copies of.
+// A directory's times. They are stored apart from its row, which other groups may have copies of.
 struct TimesRow {
   WallTime modified;
   WallTime changed;

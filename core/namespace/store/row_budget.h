@@ -3,7 +3,7 @@
 // tree counts each lookup and each step of a cursor by itself (BTree::count_reads). Only entries of
 // sets and queues in memory need spend().
 //
-// A budget is for one stretch without a wait, since the tree also counts the reads of others.
+// A budget must not span a co_await, since the tree also counts the reads of other tasks.
 
 #include <cstdint>
 
@@ -14,7 +14,7 @@ inline constexpr uint64_t kRowsPerTurn = 4096;
 // The rows that a server has read.
 struct RowCounts {
   uint64_t all = 0;
-  uint64_t applying = 0;  // of these, in log entries
+  uint64_t applying = 0;  // the part that was read while applying log entries
 };
 
 class RowBudget {

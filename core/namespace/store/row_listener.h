@@ -1,6 +1,6 @@
 #pragma once
-// RowListener: hears of each row that a group's Tables write or erase, so that background work can
-// follow the changes instead of scanning. No replicated state depends on a listener.
+// RowListener: is told of each row that a group's RowStore writes or erases, so that background
+// work can follow the changes instead of scanning. No replicated state depends on a listener.
 
 #include <string_view>
 #include <vector>

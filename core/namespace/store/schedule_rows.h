@@ -1,6 +1,6 @@
 #pragma once
-// The rows of schedules, which lie in slot 0. The key has the kind and the name.
-// Pure.
+// Encodes and decodes the schedules of snapshots and backups. Their rows are in slot 0, and each
+// key has the schedule's kind and name.
 
 #include <string>
 #include <string_view>
@@ -12,7 +12,7 @@ namespace dogfs::metadata {
 
 std::string schedule_key(ScheduleKind kind, std::string_view name);
 std::string encode_schedule(const Schedule& row);
-// `tail` is that of the key. kUnsupported, kCorrupt.
+// `tail` is the tail of the row's key. Errors: kUnsupported, kCorrupt.
 Result<Schedule> decode_schedule(std::string_view tail, std::string_view bytes);
 
 }  // namespace dogfs::metadata

@@ -4,6 +4,9 @@
 #include <charconv>
 
 #include "core/base/limits.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
+#include "core/namespace/store/groups/shared_marks.h"
 #include "core/namespace/store/groups/step_size.h"
 #include "core/namespace/store/hidden_names.h"
 
@@ -12,22 +15,22 @@ namespace {
 
 constexpr uint64_t kClocksApartSecondsMax = 3600;  // of two groups
 
-bool is_stamped(const Tables& tables, InodeId trash) {
-  const SharedDirectory* mark = tables.shared(trash);
+bool is_stamped(LocalRows rows, InodeId trash) {
+  const SharedDirectory* mark = rows.shared(trash);
   return mark != nullptr && mark->naming == Naming::kStamped;
 }
 
 // The name lies with the row that it leads to. A path changes its group only by a transaction,
 // which raises the order and the clock of both groups. So the removals of one path sort rightly.
 TrashStamp stamp_with_slot(const Tables& tables, uint64_t order, InodeId trash, InodeId removed) {
-  const SlotRange own = tables.group().slots;
+  const SlotRange own = tables.local().slots();
   const uint16_t slot = own.contains(slot_of(removed)) ? slot_of(removed).value : own.first;
-  const uint64_t latest = tables.local().settings().trash_clock + kClocksApartSecondsMax;
+  const uint64_t latest = tables.store().own().settings().trash_clock + kClocksApartSecondsMax;
   for (;; ++order) {  // an imported name may have any stamp
     const TrashStamp stamp{std::min(stamp_clock(tables), latest),
                            kStampWithSlot | order << 16 | slot};
     const std::string text = fmt::format("{:0{}x}-{:x}", stamp.clock, kClockDigits, stamp.index);
-    const auto other = tables.first_held_entry(trash, text);
+    const auto other = tables.local().first_held_entry(trash, text);
     if (!other || !other->name.starts_with(text)) return stamp;
   }
 }
@@ -44,7 +47,7 @@ std::optional<uint64_t> clock_of(std::string_view name) {
 }
 
 bool trash_needs_spreading(const Tables& tables) {
-  if (!tables.shares_work() || tables.group().slots.group() != kRootGroup ||
+  if (!shares_work(tables) || tables.local().slots().group() != kRootGroup ||
       tables.settings().settings.trash_seconds == 0 || tables.settings().importing)
     return false;
   const auto trash = tables.dentry(kRootDirectory, kTrashName);
@@ -57,32 +60,32 @@ bool trash_needs_spreading(const Tables& tables) {
 // Gives each group its part of a trash from before kLocalGroupsVersion. The names in it stay at
 // home. A trash that a split has striped stays as it is.
 void spread_trash(Tables& tables, InodeId trash) {
-  const SharedDirectory* mark = tables.shared(trash);
+  const SharedDirectory* mark = tables.unguarded().shared(trash);
   if (mark != nullptr && mark->naming != Naming::kAtHome) return;
-  tables.mark_again(trash,
-                    {.scope = {}, .named_in = slot_of(kRootDirectory), .naming = Naming::kStamped});
-  tables.put_row(key::dentry(kRootDirectory, kTrashName),
-                 encode(*tables.dentry(kRootDirectory, kTrashName), kRootDirectory));
+  replace_mark(tables, trash,
+               {.scope = {}, .named_in = slot_of(kRootDirectory), .naming = Naming::kStamped});
+  tables.store().put_row(key::dentry(kRootDirectory, kTrashName),
+                         encode(*tables.dentry(kRootDirectory, kTrashName), kRootDirectory));
 }
 
 uint64_t stamp_clock(const Tables& tables) {
-  return std::max(tables.settings().trash_clock, tables.group().traces.value.stamp_floor);
+  return std::max(tables.settings().trash_clock, tables.local().group().traces.value.stamp_floor);
 }
 
 void raise_stamp_clock(Tables& tables, uint64_t clock) {
   clock = std::min(clock, tables.settings().trash_clock + kClocksApartSecondsMax);
   if (clock <= stamp_clock(tables)) return;
-  GroupRow row = tables.group();
+  GroupRow row = tables.local().group();
   row.traces.value.stamp_floor = clock;
   tables.put(row);
 }
 
-std::optional<Tables::Entry> next_to_expire(const Tables& tables, InodeId trash,
-                                            std::string_view after) {
+std::optional<NamedDentry> next_to_expire(const Tables& tables, InodeId trash,
+                                          std::string_view after) {
   if (!is_stamped(tables.local(), trash)) return tables.next_entry(trash, after);
-  const auto entry = tables.first_own_entry(trash, std::string(after) + '\0');
+  const auto entry = tables.local().first_own_entry(trash, std::string(after) + '\0');
   if (!entry || is_hidden_name(entry->name)) return std::nullopt;
-  return Tables::Entry{entry->name, *tables.dentry(trash, entry->name)};
+  return NamedDentry{entry->name, *tables.dentry(trash, entry->name)};
 }
 
 // Names sort in the order of removal. Groups have logs and clocks of their own. So in a trash that
@@ -92,10 +95,10 @@ TrashStamp next_trash_stamp(Tables& tables, LogIndex index, uint64_t order, Inod
                             InodeId removed) {
   constexpr uint64_t kAboveLogIndexes = uint64_t{1} << 47;
   TrashStamp stamp{tables.settings().trash_clock, index.value};
-  if (!tables.partitioned()) return stamp;
-  if (tables.shares_work()) spread_trash(tables, trash);
-  if (is_stamped(tables, trash)) return stamp_with_slot(tables, order, trash, removed);
-  stamp.index = kAboveLogIndexes + counter_of(tables.new_inode(slot_of(trash)));
+  if (!tables.local().partitioned()) return stamp;
+  if (shares_work(tables)) spread_trash(tables, trash);
+  if (is_stamped(tables.unguarded(), trash)) return stamp_with_slot(tables, order, trash, removed);
+  stamp.index = kAboveLogIndexes + counter_of(allocate_inode(tables, slot_of(trash)));
   for (;;) {
     const auto later =
         tables.next_entry(trash, fmt::format("{:0{}x}", stamp.clock + 1, kClockDigits));
@@ -107,9 +110,9 @@ TrashStamp next_trash_stamp(Tables& tables, LogIndex index, uint64_t order, Inod
 }
 
 // A transaction carries the rows of the files in one log entry, so their size bounds its step.
-size_t trash_step(const Tables& tables, const std::vector<Tables::Entry>& due) {
+size_t trash_step(const Tables& tables, const std::vector<NamedDentry>& due) {
   const size_t most = std::min(due.size(), limits::kTrashStepMax);
-  if (!tables.partitioned()) return most;
+  if (!tables.local().partitioned()) return most;
   size_t count = 0;
   for (size_t bytes = 0; count < most; ++count) {
     const DentryRow& entry = due[count].dentry;

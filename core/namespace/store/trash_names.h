@@ -19,12 +19,13 @@ struct TrashStamp {
   uint64_t index = 0;
 };
 
-// When the entry was removed; nothing for a name that somebody else gave.
+// The trash clock at the removal, read from a name in the trash. Nothing if the name has no stamp.
 std::optional<uint64_t> clock_of(std::string_view name);
-// For the removal of a file or a directory by the log entry at `index`, whose order is `order`.
+// The stamp for a file or a directory that the log entry at `index` moves into the trash. `order`
+// is that log entry's position among the entries of all groups.
 TrashStamp next_trash_stamp(Tables& tables, LogIndex index, uint64_t order, InodeId trash,
                             InodeId removed);
-// The clock that this group stamps with, and raising it to the clock of another group.
+// The clock for this group's new stamps. raise_stamp_clock() advances it to another group's clock.
 uint64_t stamp_clock(const Tables& tables);
 void raise_stamp_clock(Tables& tables, uint64_t clock);
 
@@ -33,9 +34,9 @@ bool trash_needs_spreading(const Tables& tables);
 void spread_trash(Tables& tables, InodeId trash);
 
 // The first entry after `after` among those that this group expires.
-std::optional<Tables::Entry> next_to_expire(const Tables& tables, InodeId trash,
-                                            std::string_view after);
-// How many of the entries that are due one step removes.
-size_t trash_step(const Tables& tables, const std::vector<Tables::Entry>& due);
+std::optional<NamedDentry> next_to_expire(const Tables& tables, InodeId trash,
+                                          std::string_view after);
+// How many of the expired trash entries `due` one log entry may remove.
+size_t trash_step(const Tables& tables, const std::vector<NamedDentry>& due);
 
 }  // namespace dogfs::metadata

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/tables.h"
 #include "core/placement/placement.h"
 #include "core/placement/room.h"
@@ -36,8 +37,10 @@ AppendTaskKind kind_of(const AppendBlock& block) {
 
 // The directory got its policy while the block was open. Sealed, the file takes no more records.
 bool is_now_encrypted(const metadata::Tables& tables, metadata::FileHandle file) {
-  const auto named = tables.unsealed().find(file);
-  if (named == tables.unsealed().end() || named->second == tables.packs()) return false;
+  const auto named = tables.local().usage().unsealed().find(file);
+  if (named == tables.local().usage().unsealed().end() ||
+      named->second == tables.local().usage().packs())
+    return false;
   for (InodeId directory = named->second; directory; directory = tables.parent(directory))
     if (const auto& key = tables.layout(directory).encryption_key) return !key->empty();
   return false;
@@ -85,15 +88,16 @@ std::vector<metadata::BeginSeal> AppendTasks::find_newly_encrypted() {
   if (!files_swept_ && std::exchange(names_changed_, false)) files_swept_.emplace();
   if (!files_swept_) return seals;
   const metadata::Tables& tables = group_.state().tables();
-  auto at = tables.unsealed().upper_bound(*files_swept_);
-  for (size_t i = 0; i < kOpenFilesPerTurn && at != tables.unsealed().end(); ++i, ++at) {
+  const auto& unsealed = tables.local().usage().unsealed();
+  auto at = unsealed.upper_bound(*files_swept_);
+  for (size_t i = 0; i < kOpenFilesPerTurn && at != unsealed.end(); ++i, ++at) {
     const metadata::FileHandle file = at->first;
     files_swept_ = file;
     if (!is_now_encrypted(tables, file)) continue;
     const BlockId block = tables.file(file)->extents.back().block;
-    tables.owns(file.file) ? changed_.insert(block) : seals.push_back({file, block});
+    tables.local().owns(file.file) ? changed_.insert(block) : seals.push_back({file, block});
   }
-  if (at == tables.unsealed().end()) files_swept_.reset();
+  if (at == unsealed.end()) files_swept_.reset();
   return seals;
 }
 
@@ -101,7 +105,7 @@ BlockId AppendTasks::next_to_look_at() {
   if (!changed_.empty()) return changed_.take();
   if (const auto due = looks_.take_due(env_.now())) return *due;
   if (swept_) {
-    const std::set<BlockId>& all = group_.state().tables().appends();
+    const std::set<BlockId>& all = group_.state().tables().local().work().appends();
     if (const auto next = all.upper_bound(*swept_); next != all.end()) return swept_.emplace(*next);
     swept_.reset();
   }
@@ -117,7 +121,7 @@ void AppendTasks::look_at(BlockId id) {
   if (const auto known = watched_.find(id); known != watched_.end())
     release(id, known->second.given_to);
   looks_.erase(id);
-  if (!group_.state().tables().appends().contains(id)) {
+  if (!group_.state().tables().local().work().appends().contains(id)) {
     watched_.erase(id);
     return;
   }
@@ -191,12 +195,12 @@ bool AppendTasks::could_be_quicker(const AppendBlock& block) const {
       block.shards, [this](const auto& shard) { return is_slow(shard.node); });
   if (slow == 0) return false;
   const metadata::Tables& tables = group_.state().tables();
-  const auto next =
-      tables.strategy().choose(tables.map(), {.count = static_cast<uint32_t>(block.shards.size()),
-                                              .exclude = {},
-                                              .seed = block.block.value,
-                                              .shard_bytes = limits::kBlockBytesMin,
-                                              .only_with_room = true});
+  const auto next = placement_strategy(tables).choose(
+      tables.map(), {.count = static_cast<uint32_t>(block.shards.size()),
+                     .exclude = {},
+                     .seed = block.block.value,
+                     .shard_bytes = limits::kBlockBytesMin,
+                     .only_with_room = true});
   return next.size() == block.shards.size() &&
          std::ranges::count_if(next, [this](NodeId node) { return is_slow(node); }) < slow;
 }

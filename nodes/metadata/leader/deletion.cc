@@ -134,7 +134,7 @@ std::vector<Deletion::Waiting> Deletion::waiting_in(BlockId block) const {
   if (!garbage().waiting().contains(block)) return all;
   const metadata::StateMachine& state = group_.state();
   const BlockId before(block.value - 1);
-  if (!state.tables().formers().contains(block)) {
+  if (!state.tables().local().work().formers().contains(block)) {
     for (metadata::GarbageBlock& found : state.garbage(before, 1)) {
       Grace grace = Grace::kFull;
       if (found.waste == metadata::Waste::kUnread) grace = Grace::kNone;

@@ -49,7 +49,7 @@ void Expiry::heard(const metadata::Command& command) {
   if (const auto file = upload_of(command.operation)) uploads_.note(*file, now()) = now();
   const auto* renewal = std::get_if<metadata::RenewClaims>(&command.operation);
   if (renewal == nullptr) return;
-  const auto& known = group_.state().tables().uploads();
+  const auto& known = group_.state().tables().local().leases().uploads();
   for (const metadata::FileHandle claim : renewal->claims)
     if (const auto found = known.find(claim);
         found != known.end() && found->second.client == command.client)
@@ -119,7 +119,7 @@ MetadataGroup::Premise Expiry::still_silent(Term term, const Signs<Id>& signs, I
 
 // Mutant M524: a leader ends a lease whose signs of life go to another group since a split.
 bool Expiry::judges(metadata::FileHandle upload) const {
-  return group_.state().tables().owns(upload.file) || MUTANT("M524");
+  return group_.state().tables().local().owns(upload.file) || MUTANT("M524");
 }
 
 Task<> Expiry::turn(Term term) {
@@ -132,9 +132,9 @@ Task<> Expiry::turn(Term term) {
 Task<> Expiry::expire_sessions(Term term) {
   const auto allowed = [this](const metadata::SessionRow&) { return options_.session_silence; };
   for (const auto& [client, heard] :
-       find_silent(clients_, group_.state().tables().sessions(), allowed)) {
+       find_silent(clients_, group_.state().tables().local().leases().sessions(), allowed)) {
     const auto is_due = still_silent(term, clients_, client, heard);
-    const auto session = group_.state().tables().session(client);
+    const auto session = group_.state().tables().local().leases().session(client);
     if (!session || !is_due()) continue;
     auto done = co_await group_.propose(metadata::ExpireSession{client, session->epoch}, is_due);
     if (!done) env_.log().debug("expire session {}: {}", client, done.error());
@@ -147,7 +147,7 @@ Task<> Expiry::expire_leases(Term term) {
                                                       : options_.lease_silence;
   };
   std::vector<std::pair<metadata::OpenUpload, Instant>> found;
-  const auto& uploads = group_.state().tables().uploads();
+  const auto& uploads = group_.state().tables().local().leases().uploads();
   for (const auto& [file, heard] : find_silent(uploads_, uploads, allowed))
     found.emplace_back(uploads.at(file), heard);
   for (const auto& [upload, heard] : found) {
@@ -168,7 +168,8 @@ Task<> Expiry::expire_leases(Term term) {
 void Expiry::watch_file(metadata::FileHandle file) {
   const metadata::Tables& tables = group_.state().tables();
   const Instant end = now() + options_.claim_silence;
-  tables.lingering().contains(file) ? lingering_.ends.add(file, end) : lingering_.ends.erase(file);
+  tables.local().posix().lingering().contains(file) ? lingering_.ends.add(file, end)
+                                                    : lingering_.ends.erase(file);
   if (const auto pause = metadata::pause_of_unclaimed_version(tables, file))
     unfinished_.ends.add(file, end + *pause);
   else
@@ -181,8 +182,8 @@ Task<> Expiry::end_lingering(Term term) {
   for (; !changed_files_.empty() && budget.left(); changed_files_.pop_front(), budget.spend())
     watch_file(changed_files_.front());
   const auto watch = [this](metadata::FileHandle file) { watch_file(file); };
-  sweep_keys(tables.lingering(), lingering_.swept, budget, watch);
-  sweep_keys(tables.unfinished(), unfinished_.swept, budget, watch);
+  sweep_keys(tables.local().posix().lingering(), lingering_.swept, budget, watch);
+  sweep_keys(tables.local().usage().unfinished(), unfinished_.swept, budget, watch);
 
   std::vector<metadata::FileHandle> due;
   for (; budget.left() && due.size() < limits::kLingeringPerEntry; budget.spend()) {
@@ -194,7 +195,7 @@ Task<> Expiry::end_lingering(Term term) {
                            now() + (*wait > 0s ? options_.claim_silence + *wait : pause()));
       due.push_back(*version);
     } else if (const auto file = lingering_.ends.take_due(now())) {
-      if (!tables.lingering().contains(*file)) continue;
+      if (!tables.local().posix().lingering().contains(*file)) continue;
       lingering_.ends.set(*file, now() + pause());
       due.push_back(*file);
     } else {

@@ -34,7 +34,8 @@ Task<> RollbackGuard::run() {
     looks = follows ? looks + 1 : 0;
     const bool level =
         follows && group_.is_current() && !group_.state().tables().settings().importing;
-    const uint64_t before = std::exchange(blocks, group_.state().tables().blocks_given_out());
+    const uint64_t before =
+        std::exchange(blocks, group_.state().tables().local().groups().blocks_given_out());
     if (level && watched == group_.term() && blocks > before) saw_trusted_leader_ = true;
     watched = level ? group_.term() : Term();
   }
@@ -108,7 +109,7 @@ std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& tes
                  fmt::format("{} knows entry {} of term {}, which the log lacks", witness->name,
                              testimony.furthest.index, testimony.furthest.term)};
   for (const BlockId block : testimony.blocks)
-    if (state.tables().group().slots.contains(slot_of(block)) &&
+    if (state.tables().local().slots().contains(slot_of(block)) &&
         block >= state.allocation_mark(slot_of(block)))
       return Proof{
           at, incarnation_of(block),

@@ -22,7 +22,7 @@ Task<> Trash::turn(Term term) {
     (void)co_await group_.propose(metadata::AdvanceTrash{clock, clock});  // tried again in a second
     if (!group_.leads(term)) co_return;
   }
-  const bool retains = !group_.state().tables().retentions().empty();
+  const bool retains = !group_.state().tables().backlog().retentions.empty();
   if (!retains && !needed()) {
     counted_ = env_.now();
     co_return;
@@ -47,8 +47,8 @@ Task<> Trash::turn(Term term) {
 // The clocks of all groups run all the time, and so stay close: one group may stamp what another
 // counts the age of.
 bool Trash::needed() const {
-  if (group_.state().tables().partitioned()) return true;
-  if (group_.state().tables().snapshots().any()) return true;
+  if (group_.state().tables().local().partitioned()) return true;
+  if (group_.state().tables().local().snapshots().any()) return true;
   const bool stamped = group_.state().settings().cluster_version >= metadata::kWasteVersion;
   return group_.state().trash_pending() || (stamped && deletion_.waiting());
 }

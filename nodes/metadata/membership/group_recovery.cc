@@ -132,7 +132,7 @@ Result<void> take_child(SurvivingGroups& groups, GroupStates& states, GroupId pa
   metadata::StateMachine& machine = states.at(parent);
   const auto rows = machine.take_split();
   if (!rows) return {};
-  const GroupId id = machine.tables().group().unconfirmed;
+  const GroupId id = machine.tables().local().group().unconfirmed;
   SurvivingGroup& child = groups[id];
   if (!child.holders.empty()) return {};
   const bool has_left = std::ranges::any_of(groups.at(parent).members, [id](const auto* server) {
@@ -369,7 +369,8 @@ Result<std::vector<std::string>> recover_cluster(const std::vector<SurvivingDire
   SurvivingGroups groups = find_groups(servers);
   TRY(states, load_groups(groups));
   const bool repeats = std::ranges::any_of(servers, &SurvivingServer::is_marked);
-  if (states.empty() || (states.size() == 1 && !states.begin()->second.tables().partitioned())) {
+  if (states.empty() ||
+      (states.size() == 1 && !states.begin()->second.tables().local().partitioned())) {
     if (repeats)
       return fail(Code::kPrecondition,
                   "a recovery of several groups was cut off; name the same directories again");

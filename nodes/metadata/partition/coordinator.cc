@@ -9,6 +9,7 @@
 #include "core/namespace/execution.h"
 #include "core/namespace/partition/read_ahead.h"
 #include "core/namespace/partition/sources.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/proto/metadata.pb.h"
 #include "core/proto/namespace_codec.h"
@@ -103,7 +104,7 @@ Task<> Coordinator::run(Nursery& children) {
   } const leave{children_ = &children};
   for (;; co_await env_.sleep(kLookAtDecisionsEvery)) {
     co_await group_.leadership();
-    for (const TransactionId& transaction : group_.state().tables().decisions())
+    for (const TransactionId& transaction : group_.state().tables().local().groups().decisions())
       if (!running_.contains(transaction) && !installing_.contains(transaction) &&
           !refused_.contains(transaction))
         children.spawn(install(transaction));
@@ -136,7 +137,7 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
     }
     if (!group_.leads(running.transaction.id.term)) co_return fail(deposed());
     if (is_outdated()) co_return false;
-    directory_.learn(group_.state().tables().group().slots);
+    directory_.learn(group_.state().tables().local().slots());
     auto hindrance = plan.attempt(running.transaction);
     if (!hindrance) co_return true;
     wants = std::move(hindrance->wants);
@@ -281,7 +282,8 @@ Task<Result<std::vector<GroupId>>> Coordinator::freeze(uint64_t export_id,
     Hindrance hindrance;
     for (const metadata::SlotRange& slots : unknown)
       hindrance.wants.push_back({slots, Want::Kind::kAll});
-    hindrance.locked = unknown.empty() && std::ranges::any_of(tables.locks(), [](const auto& lock) {
+    hindrance.locked = unknown.empty() &&
+                       std::ranges::any_of(tables.local().groups().locks(), [](const auto& lock) {
                          return !lock.second.claim.exclusive.empty();
                        });
     if (hindrance.locked || !unknown.empty()) return hindrance;
@@ -305,12 +307,12 @@ Task<Result<Committed>> Coordinator::execute(Authorise authorise, LogIndex tried
     auto hindrance = metadata::read_jointly(group_.state().tables(), transaction.read_sets,
                                             [&](const metadata::StateMachine& view) {
                                               command = authorise(view);
-                                              if (command && !group_.state().tables().shares_work())
+                                              if (command && !shares_work(group_.state().tables()))
                                                 hold_growth(view, command->operation);
                                             });
     if (hindrance || !command) return hindrance;
     // An earlier copy of the request may have been decided meanwhile. Its entry gives the answer.
-    if (group_.state().tables().result(command->client, command->request)) return hindrance;
+    if (group_.state().tables().local().result(command->client, command->request)) return hindrance;
     command->wall = group_.time();
     return metadata::rehearse(group_.state(), *command, transaction, &decision.read_sets);
   };
@@ -350,7 +352,7 @@ Task<Result<std::optional<Committed>>> Coordinator::try_command(Plan& plan, Deci
   // No participant may be unlocked until the entry is known to have committed or failed.
   std::set<GroupId> asked = std::exchange(running.asked, {});
   CO_TRY(committed, co_await group_.host().propose(Buffer::take(std::move(entry))));
-  const auto decided = group_.state().tables().decision(id);
+  const auto decided = group_.state().tables().local().decision(id);
   if (decided)
     for (const metadata::Outcome& outcome : decided->outcomes) asked.erase(outcome.group);
   running.asked = std::move(asked);
@@ -360,7 +362,7 @@ Task<Result<std::optional<Committed>>> Coordinator::try_command(Plan& plan, Deci
 }
 
 Task<> Coordinator::install(TransactionId transaction) {
-  auto decision = group_.state().tables().decision(transaction);
+  auto decision = group_.state().tables().local().decision(transaction);
   if (!decision || !installing_.insert(transaction).second) co_return;
   bool all = true;
   co_await nursery(env_, [&](Nursery& outcomes) {
@@ -375,7 +377,7 @@ Task<> Coordinator::install(TransactionId transaction) {
 }
 
 Task<> Coordinator::install_in(TransactionId transaction, metadata::Outcome outcome, bool& all) {
-  while (group_.state().tables().snapshots().any() && env_.buggify(kOutcomeHeldUp))
+  while (group_.state().tables().local().snapshots().any() && env_.buggify(kOutcomeHeldUp))
     co_await env_.sleep(kHoldUpStep);
   const GroupId group = outcome.group;
   const auto done =
@@ -398,7 +400,7 @@ Task<Result<bool>> Coordinator::may_unlock(DecisionQuestion question) {
   if (running_.contains(question.transaction)) co_return false;
   // Mutant M426: a leader that has not applied its log denies a decision.
   if (!MUTANT("M426")) CO_TRY_VOID(co_await group_.host().read_barrier());
-  const auto decision = group_.state().tables().decision(question.transaction);
+  const auto decision = group_.state().tables().local().decision(question.transaction);
   co_return !decision ||
       std::ranges::count(decision->outcomes, question.participant, &metadata::Outcome::group) == 0;
 }

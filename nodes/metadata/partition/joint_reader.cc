@@ -78,7 +78,7 @@ Task<Result<bool>> JointReader::try_gather(ReadAttempts& attempts, Gathering& ga
       metadata::read_alone(parts_.group.state().tables(), find_spread, attempts.unchecked());
   if (hindrance && hindrance->locked) co_return co_await attempts.hindered(*hindrance);
   if (!spread) co_return true;
-  parts_.directory.learn(parts_.group.state().tables().group().slots);
+  parts_.directory.learn(parts_.group.state().tables().local().slots());
   gathering.spread = *spread;
   gathering.groups = parts_.directory.groups_meeting(spread->slots);
 
@@ -153,7 +153,7 @@ Task<Result<bool>> JointReader::try_read(ReadAttempts& attempts, Read read, size
   std::vector<metadata::ReadSet> read_sets;
   metadata::Reach reach = first_reach(rows, parts_.directory.groups().size());
   for (int round = 0; round < kRoundsMax; widen(reach, round++)) {
-    parts_.directory.learn(parts_.group.state().tables().group().slots);
+    parts_.directory.learn(parts_.group.state().tables().local().slots());
     const auto hindrance = metadata::read_jointly(parts_.group.state().tables(), read_sets, read,
                                                   attempts.own_moment());
     if (!hindrance && !own_barrier) co_return true;

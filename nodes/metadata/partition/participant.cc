@@ -16,8 +16,8 @@ constexpr Duration kAskCoordinatorLimit = waits::kOpinion;
 constexpr Duration kStepPatience = waits::kDiskAnswer;
 
 bool is_locked_whole(const metadata::Tables& tables, const metadata::TransactionId& transaction) {
-  const auto lock = tables.locks().find(transaction);
-  return lock != tables.locks().end() &&
+  const auto lock = tables.local().groups().locks().find(transaction);
+  return lock != tables.local().groups().locks().end() &&
          lock->second.claim.shared.intervals == std::vector{metadata::all_keys()};
 }
 
@@ -29,7 +29,7 @@ Task<> Participant::run(Nursery& children) {
   for (std::set<metadata::TransactionId> seen;; co_await env_.sleep(kLookAtLocksEvery)) {
     co_await group_.leadership();
     std::set<metadata::TransactionId> now;
-    for (const auto& [transaction, lock] : group_.state().tables().locks()) {
+    for (const auto& [transaction, lock] : group_.state().tables().local().groups().locks()) {
       now.insert(transaction);
       if (seen.contains(transaction) && asking_.insert(transaction).second)
         children.spawn(ask_coordinator(transaction));
@@ -52,7 +52,7 @@ Task<> Participant::ask_coordinator(metadata::TransactionId transaction) {
 // Commands that wait for locks go before new transactions, or readers could keep them out for ever.
 bool Participant::is_free(const metadata::TransactionId& transaction,
                           const metadata::Claim& claim) const {
-  const auto& locks = group_.state().tables().locks();
+  const auto& locks = group_.state().tables().local().groups().locks();
   if (group_.has_waiters() && !locks.empty() && !locks.contains(transaction) &&
       std::ranges::none_of(locks, [&](const auto& lock) { return asking_.contains(lock.first); }))
     return false;
@@ -64,7 +64,7 @@ bool Participant::is_free(const metadata::TransactionId& transaction,
 Result<void> Participant::check_not_stuck(const metadata::TransactionId& transaction,
                                           const metadata::Claim& claim) const {
   const metadata::Tables& tables = group_.state().tables();
-  for (const auto& [other, lock] : tables.locks())
+  for (const auto& [other, lock] : tables.local().groups().locks())
     if (other != transaction && directory_.is_missed(other.coordinator) &&
         lock.claim.conflicts_with(claim))
       return fail(directory_.locked_out(tables).as(Code::kPrecondition));
@@ -87,13 +87,13 @@ Task<Result<std::optional<metadata::ReadSet>>> Participant::lock(LockRequest req
     co_return std::nullopt;
   }
   if (!claim.exclusive.empty() || !is_locked_whole(*tables, request.transaction)) {
-    const metadata::LockRows step{request.transaction, tables->group().slots, std::move(locked)};
+    const metadata::LockRows step{request.transaction, tables->local().slots(), std::move(locked)};
     CO_TRY(reply, co_await group_.propose(metadata::as_operation(step)));
     if (!std::holds_alternative<metadata::Done>(reply)) co_return std::nullopt;
   }
   tables = &group_.state().tables();
-  const auto lock = tables->locks().find(request.transaction);
-  if (lock == tables->locks().end()) co_return std::nullopt;
+  const auto lock = tables->local().groups().locks().find(request.transaction);
+  if (lock == tables->local().groups().locks().end()) co_return std::nullopt;
   if (request.export_id != 0) CO_TRY_VOID(exports_.open(request.export_id));
   co_return metadata::gather_read_sets(*tables, group_.state().applied(), lock->second.since,
                                        std::move(claim));
@@ -105,7 +105,7 @@ Task<Result<void>> Participant::take_step(metadata::GroupStep step) {
     CO_TRY(reply, co_await group_.propose(metadata::as_operation(step)));
     if (!std::holds_alternative<metadata::Unfinished>(reply)) co_return Result<void>();
     const MetadataGroup::Waiter waiter(group_);
-    while (!group_.state().tables().locks().empty() && env_.now() < end)
+    while (!group_.state().tables().local().groups().locks().empty() && env_.now() < end)
       co_await group_.stepped().wait_until(end);
   }
   co_return fail(Code::kUnavailable, "transactions keep group {} busy; try again", group_.id());

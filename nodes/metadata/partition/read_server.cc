@@ -20,7 +20,7 @@ void require_all_steady(const metadata::Tables& tables, const metadata::Moment& 
   metadata::require_covered(tables, moment);
   const metadata::KeyInterval all = metadata::all_keys();
   metadata::require_readable(tables, all.begin, all.end);
-  if (moment.since && tables.journal().any_change(*moment.since))
+  if (moment.since && tables.store().journal().any_change(*moment.since))
     metadata::hinder({.changed = true});
 }
 
@@ -35,7 +35,7 @@ ReadServer::~ReadServer() { directory_.set_read_server(id_, nullptr); }
 
 bool ReadServer::serves(bool stale) {
   if (!stale) return group_.leading();
-  return group_.host().is_member() && group_.state().tables().partitioned();
+  return group_.host().is_member() && group_.state().tables().local().partitioned();
 }
 
 std::optional<Witness> ReadServer::witness() {
@@ -78,8 +78,9 @@ Task<Result<ReadReply>> ReadServer::serve(ReadRequest request) {
 
 Result<ReadReply> ReadServer::read_now(const ReadRequest& request) {
   const metadata::Tables& tables = group_.state().tables();
-  if (!tables.partitioned()) return fail(Code::kNotLeader, "this server has no state of the group");
-  ReadReply reply{.slots = tables.group().slots,
+  if (!tables.local().partitioned())
+    return fail(Code::kNotLeader, "this server has no state of the group");
+  ReadReply reply{.slots = tables.local().slots(),
                   .applied = group_.state().applied(),
                   .clock = tables.settings().trash_clock};
   metadata::Moment moment{.stale = request.stale};

@@ -14,7 +14,7 @@ namespace dogfs::nodes {
 inline void add_name_hint(const metadata::Tables& tables, metadata::Answer& answer) {
   auto* found = std::get_if<metadata::Attributes>(&answer);
   if (found == nullptr || found->kind != metadata::EntryKind::kDirectory) return;
-  const metadata::SharedDirectory* shared = tables.shared(found->id);
+  const metadata::SharedDirectory* shared = tables.unguarded().shared(found->id);
   // Every group has such names, so a hint would only tie the client to one that may be lost.
   if (shared != nullptr && shared->naming == metadata::Naming::kEverywhere) return;
   const metadata::SlotRange slots = metadata::slots_of_names(found->id, shared);

@@ -28,7 +28,7 @@ Task<Result<std::vector<metadata::RecalledRange>>> RecallReader::read(
   const auto locate = [&](const metadata::StateMachine& view) {
     blocks = metadata::locate_recalled(view.tables(), ranges);
   };
-  if (group_.state().tables().partitioned())
+  if (group_.state().tables().local().partitioned())
     CO_TRY_VOID(co_await reader_.read(locate, ranges.size(), false));
   else
     locate(group_.state());

@@ -24,7 +24,7 @@ Task<Result<rpc::Reply>> renew_capability(Env& env, MetadataGroup& group, Coordi
   const auto renew = [&](const metadata::StateMachine& state) {
     renewed = capability::Issuer(env.trust(), state.tables(), caller).renew(request.ticket());
   };
-  if (group.state().tables().partitioned())
+  if (group.state().tables().local().partitioned())
     CO_TRY_VOID(co_await coordinator.read(renew, 0));
   else
     renew(group.state());

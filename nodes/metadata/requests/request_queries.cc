@@ -5,6 +5,7 @@
 #include "core/namespace/partition/own_view.h"
 #include "core/namespace/partition/row_locks.h"
 #include "core/namespace/snapshots/snapshot_view.h"
+#include "core/namespace/store/access/features.h"
 #include "core/proto/namespace_codec.h"
 #include "nodes/metadata/partition/coordinator.h"
 #include "nodes/metadata/partition/joint_reader.h"
@@ -61,7 +62,7 @@ Task<Result<rpc::Reply>> RequestService::stale_query(rpc::Peer peer, metadata::Q
   if (auto answered = answer_alone(peer, question, true)) co_return *std::move(answered);
   if (is_at_snapshot(question))
     co_return co_await read_snapshot(std::move(peer), std::move(question));
-  const bool needs_leader = !parts_.group.state().tables().shares_work() ||
+  const bool needs_leader = !shares_work(parts_.group.state().tables()) ||
                             std::holds_alternative<metadata::StatusQuery>(question.query);
   if (needs_leader && !parts_.group.leading()) co_return redirect();
   co_return co_await answer_jointly(std::move(peer), std::move(question), true);
@@ -69,7 +70,7 @@ Task<Result<rpc::Reply>> RequestService::stale_query(rpc::Peer peer, metadata::Q
 
 bool RequestService::is_spread(rpc::Peer& peer, const metadata::Question& question) {
   const metadata::Tables& tables = parts_.group.state().tables();
-  if (!tables.shares_work() || is_at_snapshot(question) || !question.route ||
+  if (!shares_work(tables) || is_at_snapshot(question) || !question.route ||
       !metadata::may_spread(question.query) || !gatekeeper_.identify(peer.principal))
     return false;
   std::optional<metadata::Spread> spread;
@@ -210,7 +211,7 @@ Task<Result<metadata::QueryResponse>> RequestService::read_jointly(rpc::Peer pee
   const auto as_result = [](metadata::QueryResponse response) {
     return Result<metadata::QueryResponse>(std::in_place, std::move(response));
   };
-  const bool without_locks = parts_.group.state().tables().shares_work();
+  const bool without_locks = shares_work(parts_.group.state().tables());
   if (without_locks) {
     CO_TRY(merged, co_await parts_.reader.gather(peer, question, stale));
     if (merged && !*merged && merged->error().is(Code::kDenied))

@@ -79,7 +79,7 @@ Task<> RequestService::run(Nursery& children) {
 rpc::Reply RequestService::reply(LogIndex index, std::string_view body, bool with_groups) const {
   const LogIndex position = index ? metadata::position_in(parts_.group.id(), index) : index;
   with_groups = with_groups && partitioned();
-  if (with_groups) parts_.directory.learn(parts_.group.state().tables().group().slots);
+  if (with_groups) parts_.directory.learn(parts_.group.state().tables().local().slots());
   rpc::Reply out = with_groups ? parts_.directory.reply_with_groups(position, body)
                                : leader_reply(position, body);
   // Mutant M4323: clients go on making inline files.
@@ -181,7 +181,8 @@ void RequestService::execute_when_current(Pending pending) {
 Result<void> RequestService::authorise(const metadata::StateMachine& view, const rpc::Peer& peer,
                                        metadata::Command& command) {
   // The command may need the cluster version that a transaction is about to bring.
-  if (const metadata::Tables& own = parts_.group.state().tables(); !own.locks().empty())
+  if (const metadata::Tables& own = parts_.group.state().tables();
+      !own.local().groups().locks().empty())
     metadata::require_readable(own, metadata::key::settings());
   TRY_VOID(gatekeeper_.clear(view, peer, command));
   TRY_VOID(capability::Issuer(parts_.env.trust(), view.tables(), peer.principal)
@@ -216,7 +217,7 @@ void RequestService::refuse(Pending pending, Error error) {
 
 bool RequestService::reopens(const metadata::Command& command) const {
   return std::holds_alternative<metadata::OpenAppend>(command.operation) &&
-         parts_.group.state().tables().result(command.client, command.request);
+         parts_.group.state().tables().local().result(command.client, command.request);
 }
 
 // `entry`: if empty, the bytes of the call are proposed.
@@ -303,7 +304,7 @@ Task<> RequestService::wait_for_locks(Pending pending) {
   if (parts_.env.now() - *pending->locked_since >
       parts_.group.host().stretched(kLockedPatience, round_trips::kTransaction))
     co_return pending->respond(fail(parts_.directory.locked_out(parts_.group.state().tables())));
-  if (!parts_.group.state().tables().locks().empty()) {
+  if (!parts_.group.state().tables().local().groups().locks().empty()) {
     const MetadataGroup::Waiter waiter(parts_.group);
     co_await parts_.group.stepped().wait_for(kLockedRetryEvery);
   }

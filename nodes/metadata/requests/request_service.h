@@ -108,7 +108,7 @@ class RequestService {
                                  metadata::Question question);
   Result<void> identify(rpc::Peer& peer, const metadata::Question& question);
 
-  bool partitioned() const { return parts_.group.state().tables().partitioned(); }
+  bool partitioned() const { return parts_.group.state().tables().local().partitioned(); }
   // `with_groups`: the caller may not know all groups.
   rpc::Reply reply(LogIndex index, std::string_view body, bool with_groups) const;
   rpc::Reply redirect() const;

@@ -35,7 +35,7 @@ std::optional<ReleasePosition> HeldBlocks::releases(const snapshot_call::Release
 
 Task<> HeldBlocks::hear_of_releases() {
   for (const auto& [group, since] : std::map(watched_)) {
-    const snapshot_call::ReleasedBlocks wanted{group_.state().tables().group().slots, since};
+    const snapshot_call::ReleasedBlocks wanted{group_.state().tables().local().slots(), since};
     const auto reply = co_await calls_.ask(group, wanted);
     if (!reply) continue;
     candidates_.insert(reply->blocks.begin(), reply->blocks.end());
@@ -46,7 +46,7 @@ Task<> HeldBlocks::hear_of_releases() {
 
 void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
   const metadata::Tables& tables = group_.state().tables();
-  const metadata::SnapshotIndex& own = tables.snapshots();
+  const metadata::SnapshotIndex& own = tables.local().snapshots();
   for (auto budget = group_.budget(); budget.left() && batch.size() < metadata::kHeldBlocksPerEntry;
        budget.spend()) {
     if (candidates_.empty() && pass_) {
@@ -67,7 +67,7 @@ void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
 // Every group has begun a snapshot before it is complete. So without snapshots nobody is asked.
 Task<Result<void>> HeldBlocks::free_unnamed(std::vector<metadata::HeldBlock> batch) {
   // Mutant M4508: only the block's own group is asked.
-  if (group_.state().tables().snapshots().any() && !MUTANT("M4508")) {
+  if (group_.state().tables().local().snapshots().any() && !MUTANT("M4508")) {
     snapshot_call::NamedBlocks asked;
     for (const metadata::HeldBlock& held : batch) asked.blocks.push_back(held.block);
     CO_TRY(replies, co_await calls_.ask_all(std::move(asked)));
@@ -88,13 +88,13 @@ Task<Result<void>> HeldBlocks::free_unnamed(std::vector<metadata::HeldBlock> bat
 Task<> HeldBlocks::turn(Term) {
   const metadata::Tables& tables = group_.state().tables();
   if (!group_.is_current() || tables.settings().importing) co_return;
-  if (tables.snapshots().held_blocks.empty()) {
+  if (tables.local().snapshots().held_blocks.empty()) {
     candidates_.clear();
     watched_.clear();
     co_return;
   }
   // A lost group tells of no releases.
-  if (std::exchange(had_snapshots_, tables.snapshots().any()) && !had_snapshots_)
+  if (std::exchange(had_snapshots_, tables.local().snapshots().any()) && !had_snapshots_)
     needs_pass_ = true;
   co_await hear_of_releases();
   if (!pass_ && std::exchange(needs_pass_, false)) pass_ = BlockId();

@@ -43,7 +43,7 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
   const metadata::Tables& root = root_.state().tables();
   const bool is_root = group_.id() == kRootGroup;
   metadata::StepTreeSnapshots step;
-  for (const auto& [number, record] : group_.state().tables().snapshots().records) {
+  for (const auto& [number, record] : group_.state().tables().local().snapshots().records) {
     if (is_root ? !record.directory && !taker_.is_busy() : metadata::is_snapshot_over(root, number))
       if (step.forget.size() < metadata::kTreeSnapshotsMax) step.forget.push_back(number);
     if (is_root && record.origin == metadata::SnapshotOrigin::kExport && !record.keep_until &&
@@ -52,7 +52,7 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
   }
   if (step != metadata::StepTreeSnapshots()) CO_TRY_VOID(co_await group_.propose(std::move(step)));
   std::vector<metadata::SnapshotNumber> now;
-  for (const auto& [number, record] : group_.state().tables().snapshots().records)
+  for (const auto& [number, record] : group_.state().tables().local().snapshots().records)
     now.push_back(number);
   // Mutant M4515: old rows outlive their snapshots.
   if (!std::ranges::includes(now, snapshots_) && !MUTANT("M4515")) needs_pass_ = true;
@@ -62,12 +62,13 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
 
 // A snapshot that is not complete needs every row, so the verdicts would have to be made again.
 bool OldRowPruner::are_all_complete() const {
-  const auto& complete = root_.state().tables().snapshots().records;
+  const auto& complete = root_.state().tables().local().snapshots().records;
   return MUTANT("M4507") ||
-         std::ranges::all_of(group_.state().tables().snapshots().records, [&](const auto& own) {
-           const auto known = complete.find(own.first);
-           return known != complete.end() && known->second.directory;
-         });
+         std::ranges::all_of(group_.state().tables().local().snapshots().records,
+                             [&](const auto& own) {
+                               const auto known = complete.find(own.first);
+                               return known != complete.end() && known->second.directory;
+                             });
 }
 
 OldRowPruner::Verdicts OldRowPruner::judge_some(metadata::SnapshotSource& source) {
@@ -77,7 +78,7 @@ OldRowPruner::Verdicts OldRowPruner::judge_some(metadata::SnapshotSource& source
   for (; out.fresh < fresh_.size() && budget.left(); ++out.fresh)
     judge.judge(fresh_[out.fresh], out.unneeded);
   for (const std::string end = metadata::key::all_old_rows().end; out.pass && budget.left();) {
-    const metadata::Cursor at = source.own().rows().seek(*out.pass);
+    const metadata::Cursor at = source.own().local().tree().seek(*out.pass);
     out.pass.reset();
     if (!at.valid() || at.key() >= end) break;
     const metadata::OldKey old = metadata::key::old_key_of(at.key());

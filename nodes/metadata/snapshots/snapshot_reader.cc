@@ -142,7 +142,7 @@ Task<Result<snapshot_call::Reply>> SnapshotReader::share(ShareWanted wanted) {
             : fail(Code::kUnavailable, "the directory of the listing has changed; try again"));
   };
   CO_TRY_VOID(co_await read([&](metadata::SnapshotSource& source) {
-    reply.slots = source.own().group().slots;
+    reply.slots = source.own().local().slots();
     return metadata::SnapshotView::run(source, question.snapshot, run);
   }));
   co_return reply;

@@ -27,7 +27,7 @@ bool is_directory_below(const metadata::Tables& tables, InodeId directory, std::
   const std::vector<InodeId> above = metadata::directories_from(tables, directory);
   std::string path;
   for (size_t i = above.size() - 1; i-- > 0;)
-    path.append("/").append(tables.name_of_directory(above[i]).value_or(""));
+    path.append("/").append(tables.unguarded().name_of_directory(above[i]).value_or(""));
   return above.back() == metadata::kRootDirectory &&
          metadata::is_at_or_below(path.empty() ? "/" : path, top);
 }
@@ -53,17 +53,17 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::serve(snapshot_call::Request
 }
 
 SnapshotServer::Reply SnapshotServer::reply() const {
-  return {.slots = tables().group().slots, .clock = tables().settings().trash_clock};
+  return {.slots = tables().local().slots(), .clock = tables().settings().trash_clock};
 }
 
 Task<bool> SnapshotServer::outcomes_arrived() {
   std::vector<metadata::TransactionId> writers;
-  for (const auto& [id, lock] : tables().locks())
+  for (const auto& [id, lock] : tables().local().groups().locks())
     if (!lock.claim.exclusive.empty()) writers.push_back(id);
   const Instant end = parts_.env.now() + parts_.group.host().stretched(
                                              kSnapshotWaitsForTransactions, round_trips::kCommit);
   for (const metadata::TransactionId& writer : writers)
-    while (tables().locks().contains(writer))
+    while (tables().local().groups().locks().contains(writer))
       if (!co_await parts_.group.stepped().wait_until(end)) co_return false;
   co_return true;
 }
@@ -73,7 +73,7 @@ Task<bool> SnapshotServer::outcomes_arrived() {
 // Any state that has begun a snapshot has its rows, so only rows of the present need a barrier.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Rows call) {
   const auto is_begun = [this](const metadata::SnapshotWant& want) {
-    return tables().snapshots().records.contains(want.snapshot);
+    return tables().local().snapshots().records.contains(want.snapshot);
   };
   if (!std::ranges::all_of(call.wants, is_begun))
     CO_TRY_VOID(co_await parts_.group.host().read_barrier());
@@ -94,8 +94,9 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(ShareWanted call) {
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::FindAppends call) {
   CO_TRY_VOID(co_await parts_.group.host().read_barrier());
   Reply out = reply();
-  for (const auto& [file, directory] : tables().unsealed())
-    if (directory != tables().packs() && is_directory_below(tables(), directory, call.path))
+  for (const auto& [file, directory] : tables().local().usage().unsealed())
+    if (directory != tables().local().usage().packs() &&
+        is_directory_below(tables(), directory, call.path))
       out.open.push_back({file, tables().file(file)->extents.back().block});
   co_return out;
 }
@@ -133,7 +134,7 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Hold c
 
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Begin call) {
   CO_TRY(record, metadata::decode<metadata::TreeSnapshot>(call.record));
-  if (record.number > tables().snapshots().highest)
+  if (record.number > tables().local().snapshots().highest)
     CO_TRY_VOID(co_await parts_.group.propose(metadata::StepTreeSnapshots{.begin = record}));
   co_return reply();
 }
@@ -144,7 +145,7 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Confir
   CO_TRY_VOID(co_await parts_.group.host().read_barrier());
   // Mutant M4501: the cut ignores an outcome that is on its way.
   const bool is_settled = MUTANT("M4501") || co_await outcomes_arrived();
-  const metadata::SnapshotIndex& own = tables().snapshots();
+  const metadata::SnapshotIndex& own = tables().local().snapshots();
   Reply out = reply();
   // Mutant M4500: the cut ignores a change after the beginning.
   out.confirmed = is_settled && own.highest == call.number && own.records.contains(call.number) &&
@@ -152,8 +153,8 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Confir
   if (!call.freeze) co_return out;
   // An export has more rows than the tree, so none of them may have changed or be about to.
   parts_.exports.close(call.freeze->replaces);
-  out.confirmed =
-      out.confirmed && tables().locks().empty() && !tables().journal().any_change(own.begun_at);
+  out.confirmed = out.confirmed && tables().local().groups().locks().empty() &&
+                  !tables().store().journal().any_change(own.begun_at);
   if (out.confirmed) CO_TRY_VOID(parts_.exports.open(call.freeze->export_id));
   co_return out;
 }
@@ -167,13 +168,13 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Releas
 
 // The transaction that took a block from its last file may have yet to save that file's old row.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::NamedBlocks call) {
-  if (tables().partitioned()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
+  if (tables().local().partitioned()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
   // Mutant M4509: the answer does not wait for it.
   if (!MUTANT("M4509") && !co_await outcomes_arrived())
     co_return fail(Code::kUnavailable, "a transaction keeps rows locked; try again");
   Reply out = reply();
   for (const BlockId block : call.blocks)
-    if (tables().snapshots().named_blocks.contains(block)) out.blocks.push_back(block);
+    if (tables().local().snapshots().named_blocks.contains(block)) out.blocks.push_back(block);
   out.position = parts_.held.end_of_releases();
   co_return out;
 }

@@ -97,7 +97,7 @@ Task<Result<metadata::SnapshotCut>> SnapshotTaker::make_cut(metadata::CreateTree
   CO_TRY(unsealed,
          co_await seal_appends(wanted.path, frozen != nullptr ? Duration() : kWaitForSeals));
   metadata::SnapshotCut made{.unsealed_files = unsealed};
-  if (!group_.state().tables().partitioned() && frozen == nullptr) co_return made;
+  if (!group_.state().tables().local().partitioned() && frozen == nullptr) co_return made;
 
   const metadata::TransactionId hold{group_.id(), group_.term(), env_.random().next()};
   Result<metadata::SnapshotNumber> number = 0;
@@ -140,7 +140,7 @@ Task<Result<metadata::SnapshotNumber>> SnapshotTaker::try_cut(metadata::TreeSnap
   CO_TRY_VOID(co_await calls_.ask_all(snapshot_call::Hold{hold}));
   record.number = metadata::next_snapshot_number(group_.state().tables());
   CO_TRY_VOID(co_await group_.propose(metadata::StepTreeSnapshots{.begin = record}));
-  const auto& records = group_.state().tables().snapshots().records;
+  const auto& records = group_.state().tables().local().snapshots().records;
   // An entry of an earlier attempt may have taken the number.
   if (!records.contains(record.number) || records.at(record.number) != record) co_return 0;
   CO_TRY_VOID(co_await calls_.ask_all(snapshot_call::Begin{metadata::encode(record)}));

@@ -38,7 +38,7 @@ MemoryGauge::MemoryGauge(Env& env, MetadataGroup& root, uint64_t limit_bytes,
 }
 
 uint64_t MemoryGauge::bytes_of(const metadata::Tables& tables) {
-  return tables.row_bytes() + kMemoryOfRowBytes * tables.rows().size();
+  return tables.local().row_bytes() + kMemoryOfRowBytes * tables.local().tree().size();
 }
 
 // The allocator may keep the memory of removed rows, so resident memory alone would refuse growth

@@ -67,8 +67,8 @@ MetadataState::MetadataState(metadata::RowCounts* rows_read, uint32_t newest_ver
 }
 
 void MetadataState::attach() {
-  machine_.tables().count_reads(&rows_read_->all);
-  if (machine_.tables().tell(&listeners_)) return;
+  machine_.tables().store().count_reads(&rows_read_->all);
+  if (machine_.tables().store().tell(&listeners_)) return;
   for (metadata::RowListener* listener : listeners_) listener->rows_replaced();
 }
 
@@ -77,16 +77,16 @@ Result<Buffer> MetadataState::apply(LogIndex index, const Buffer& command) {
   if (newest_version_ < metadata::newest_cluster_version() &&
       metadata::version_of(decoded) > newest_version_)
     return fail(Code::kUnsupported, "a command that this build does not know");
-  const uint64_t user_changes = machine_.tables().user_changes();
+  const uint64_t user_changes = machine_.tables().store().user_changes();
   const auto rules_before = rules_in_force(machine_.tables());
   const uint64_t rows_before = rows_read_->all;
   const metadata::Response response = machine_.apply(index, decoded);
   rows_read_->applying += rows_read_->all - rows_before;
-  if (rules_in_force(machine_.tables()) != rules_before) machine_.tables().tell(nullptr);
+  if (rules_in_force(machine_.tables()) != rules_before) machine_.tables().store().tell(nullptr);
   attach();  // a split or an import makes new tables
   TRY_VOID(check_understood(machine_.settings(), newest_version_));
   users_.applied(decoded.operation);
-  if (machine_.tables().user_changes() != user_changes) users_.forget();
+  if (machine_.tables().store().user_changes() != user_changes) users_.forget();
   if (stepped_ && std::holds_alternative<metadata::StepGroup>(decoded.operation)) stepped_();
   if (trust_changed_ && std::holds_alternative<metadata::ChangeTrust>(decoded.operation))
     trust_changed_();
@@ -104,14 +104,14 @@ std::optional<ReplicatedState::Split> MetadataState::take_split() {
 }
 
 std::optional<GroupId> MetadataState::unconfirmed_split() const {
-  const GroupId group = machine_.tables().group().unconfirmed;
+  const GroupId group = machine_.tables().local().group().unconfirmed;
   return group ? std::optional(group) : std::nullopt;
 }
 
 Buffer MetadataState::confirmation() const {
   metadata::Command command;
   command.operation =
-      metadata::as_operation(metadata::ConfirmSplit{machine_.tables().group().unconfirmed});
+      metadata::as_operation(metadata::ConfirmSplit{machine_.tables().local().group().unconfirmed});
   return Buffer::take(proto::encode_command(command));
 }
 

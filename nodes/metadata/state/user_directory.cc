@@ -122,7 +122,7 @@ std::optional<KnownUser> UserDirectory::read_holder(const crypto::Key& key,
                 .caller = {.access_key = access_key, .id = user.id, .name = user.name},
                 .asker = {.user = user.name, .groups = std::move(user.groups)}};
   const metadata::Tables& tables = machine_.tables();
-  if (tables.group().slots.group() == kRootGroup && is_listed_as_disabled(tables, out.caller))
+  if (tables.local().slots().group() == kRootGroup && is_listed_as_disabled(tables, out.caller))
     return std::nullopt;
   out.expires = stored.expires;
   for (const std::string& name : policies) {

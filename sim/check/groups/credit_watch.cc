@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/namespace/store/groups/group_credits.h"
+
 namespace dogfs::sim {
 namespace {
 
@@ -11,10 +13,10 @@ Result<> check_lent_room_of(const std::vector<const metadata::Tables*>& groups, 
   metadata::Credit lent;
   metadata::Use used;
   for (const metadata::Tables* group : groups) {
-    const metadata::Credit credit = group->credit(group->group().slots.group(), directory);
+    const metadata::Credit credit = group_credit(*group, group->local().slots().group(), directory);
     lent = {lent.bytes + credit.bytes, lent.entries + credit.entries};
-    used.bytes += group->own_use(directory).bytes;
-    used.entries += group->own_use(directory).entries;
+    used.bytes += group->local().usage().below(directory).bytes;
+    used.entries += group->local().usage().below(directory).entries;
   }
   const auto exceeds = [](std::optional<uint64_t> most, uint64_t taken, uint64_t credit) {
     return most && credit > *most - std::min(*most, taken);
@@ -31,11 +33,13 @@ Result<> check_lent_room_of(const std::vector<const metadata::Tables*>& groups, 
 }  // namespace
 
 Result<> check_lent_room(const std::vector<const metadata::Tables*>& groups) {
-  const auto is_locked = [](const metadata::Tables* group) { return !group->locks().empty(); };
+  const auto is_locked = [](const metadata::Tables* group) {
+    return !group->local().groups().locks().empty();
+  };
   if (std::ranges::any_of(groups, is_locked)) return {};
   for (const metadata::Tables* group : groups)
-    for (const auto& [directory, quota] : group->quotas())
-      if (group->lends(directory) && group->group().slots.contains(slot_of(directory)))
+    for (const auto& [directory, quota] : group->local().usage().quotas())
+      if (group->local().lends(directory) && group->local().slots().contains(slot_of(directory)))
         TRY_VOID(check_lent_room_of(groups, directory, quota));
   return {};
 }

@@ -196,11 +196,11 @@ class ImportTrial {
              metadata::is_exported(*metadata::key::parse(key), value);
     };
     int64_t surplus = 0;
-    for (auto at = joined.rows().seek(""); at.valid(); at.next())
+    for (auto at = joined.local().tree().seek(""); at.valid(); at.next())
       surplus += counts(at.key(), at.value()) ? 1 : 0;
     for (const auto& [key, value] : exported.rows) {
       surplus -= counts(key, value) ? 1 : 0;
-      const auto found = joined.rows().find(key);
+      const auto found = joined.local().tree().find(key);
       if (!found || !is_imported(key, value, *found))
         return fail(Code::kCorrupt, "row {:?} is missing, or has a wrong value", key);
     }

@@ -38,7 +38,7 @@ void restore_operation(metadata::Command& command, const std::vector<CommittedCo
 
 std::map<std::string, std::string> session_rows(const metadata::Tables& group) {
   std::map<std::string, std::string> rows;
-  for (auto at = group.rows().seek(""); at.valid(); at.next())
+  for (auto at = group.local().tree().seek(""); at.valid(); at.next())
     if (metadata::key::tag_of(at.key()) == metadata::Tag::kSession)
       rows.emplace(at.key(), at.value());
   return rows;
@@ -47,15 +47,16 @@ std::map<std::string, std::string> session_rows(const metadata::Tables& group) {
 // The joined state has only the sessions of the root group.
 Result<> check_session_results(const metadata::Tables& group) {
   std::map<ClientId, uint32_t> found, counted;
-  for (auto at = group.rows().seek(""); at.valid(); at.next()) {
+  for (auto at = group.local().tree().seek(""); at.valid(); at.next()) {
     const auto key = metadata::key::parse(at.key());
     if (key->tag != metadata::Tag::kSession) continue;
     found[metadata::key::client_of(key->tail)] += metadata::key::request_of(key->tail) ? 1 : 0;
   }
-  for (const auto& [client, session] : group.sessions()) counted[client] = session.results;
+  for (const auto& [client, session] : group.local().leases().sessions())
+    counted[client] = session.results;
   if (found == counted) return {};
   return fail(Code::kCorrupt, "the sessions of group {} differ from its rows",
-              group.group().slots.group());
+              group.local().slots().group());
 }
 
 }  // namespace
@@ -148,7 +149,7 @@ bool MergedLog::add_group(GroupId parent, const metadata::Snapshot& split) {
                     split.applied(), state.error());
     return false;
   }
-  const GroupId id = state->tables().group().slots.group();
+  const GroupId id = state->tables().local().slots().group();
   requests_.split_off(id, applied_);
   if (session_rows(shadow(parent).state().tables()) != session_rows(state->tables()))
     violations_.add(Oracle::kExactlyOnce,
@@ -180,7 +181,8 @@ const metadata::StateMachine& MergedLog::state() const {
 const metadata::StateMachine& MergedLog::state_of_slot(Slot slot) const {
   for (const auto& [id, group] : groups_) {
     const metadata::Tables& rows = group.shadow.state().tables();
-    if (rows.group().slots.contains(slot) && rows.locks().empty()) return group.shadow.state();
+    if (rows.local().slots().contains(slot) && rows.local().groups().locks().empty())
+      return group.shadow.state();
   }
   return state();
 }

@@ -19,8 +19,10 @@ std::string transaction_name(const metadata::TransactionId& id) {
 
 const metadata::LockRow* lock_since(const metadata::Tables& tables,
                                     const metadata::TransactionId& transaction, LogIndex since) {
-  const auto lock = tables.locks().find(transaction);
-  return lock != tables.locks().end() && lock->second.since == since ? &lock->second : nullptr;
+  const auto lock = tables.local().groups().locks().find(transaction);
+  return lock != tables.local().groups().locks().end() && lock->second.since == since
+             ? &lock->second
+             : nullptr;
 }
 
 // Some other rows, such as marks, are guarded by the lock of the row that they belong to.
@@ -53,7 +55,7 @@ Result<> check_pending_settings(const metadata::Tables& participant,
                           std::holds_alternative<metadata::SetStrategy>(change);
   if (!only_tunes || participant.settings().settings.cluster_version < metadata::kAgingVersion)
     return {};
-  for (const auto& [holder, lock] : participant.locks())
+  for (const auto& [holder, lock] : participant.local().groups().locks())
     if (holder == transaction && lock.claim.exclusive.around(metadata::key::settings()) != nullptr)
       return fail(Code::kUnavailable, "every write");
   return {};
@@ -67,9 +69,9 @@ OutcomeWatch::OutcomeWatch(TablesOf tables_of, Violations& violations)
 void OutcomeWatch::follow(GroupId group, const metadata::Command& command) {
   check_releases(group, command);
   const metadata::Tables& tables = tables_of_(group);
-  for (const metadata::TransactionId& transaction : tables.decisions()) {
+  for (const metadata::TransactionId& transaction : tables.local().groups().decisions()) {
     if (!decided_.insert(transaction).second) continue;
-    const metadata::DecisionRow decision = *tables.decision(transaction);
+    const metadata::DecisionRow decision = *tables.local().decision(transaction);
     for (const metadata::Outcome& outcome : decision.outcomes) {
       decided(transaction, outcome);
       if (const auto serves =

@@ -13,6 +13,7 @@
 namespace dogfs::sim::mixed {
 namespace {
 
+using metadata::NamedDentry;
 using metadata::Tables;
 
 template <class Condition>
@@ -26,9 +27,9 @@ class OwnedRows {
  public:
   explicit OwnedRows(const GroupTables& groups) {
     for (const Tables* group : groups)
-      groups_.emplace_back(group->group().slots,
-                           group->locks().empty()
-                               ? &group->rows()
+      groups_.emplace_back(group->local().slots(),
+                           group->local().groups().locks().empty()
+                               ? &group->local().tree()
                                : &settled_.emplace_back(settled_rows(*group, groups)));
   }
 
@@ -43,15 +44,15 @@ class OwnedRows {
     return read<metadata::FileRow>(metadata::key::file(handle));
   }
 
-  std::vector<Tables::Entry> entries_in(InodeId directory) const {
+  std::vector<NamedDentry> entries_in(InodeId directory) const {
     const std::string prefix = metadata::key::dentry(directory, "");
-    std::vector<Tables::Entry> entries;
+    std::vector<NamedDentry> entries;
     for (const auto& [slots, rows] : groups_)
       for (auto at = rows->seek(prefix); at.valid() && at.key().starts_with(prefix); at.next())
         if (const auto key = *metadata::key::parse(at.key()); is_owned(*rows, slots, key))
           entries.push_back(
               {std::string(key.tail), *metadata::decode_dentry(at.value(), directory)});
-    std::ranges::sort(entries, {}, &Tables::Entry::name);
+    std::ranges::sort(entries, {}, &NamedDentry::name);
     return entries;
   }
 
@@ -87,7 +88,7 @@ void add_storage(const OwnedRows& rows, const metadata::FileRow& row, Item& item
 }
 
 // A further name has the labels of its own version, and the bytes of the file that it leads to.
-void add_item(const OwnedRows& rows, const Tables::Entry& entry, std::string path,
+void add_item(const OwnedRows& rows, const NamedDentry& entry, std::string path,
               std::vector<Item>& items) {
   const auto name = rows.file(entry.dentry.file());
   if (!name || has_label(name->attributes.labels, metadata::kMarkerLabel)) return;
@@ -112,7 +113,7 @@ void add_item(const OwnedRows& rows, const Tables::Entry& entry, std::string pat
 
 // Reserved names hold multipart uploads and directory markers.
 void add_tree(const OwnedRows& rows, InodeId directory, const std::string& path, Inventory& out) {
-  for (const Tables::Entry& entry : rows.entries_in(directory)) {
+  for (const NamedDentry& entry : rows.entries_in(directory)) {
     const std::string name(metadata::visible_name(entry.name));
     if (name.starts_with('%')) continue;
     if (entry.dentry.kind == metadata::EntryKind::kDirectory)
@@ -151,11 +152,11 @@ uint64_t Inventory::bytes_below(std::string_view directory, bool linked) const {
 Inventory take_inventory(const GroupTables& groups, std::span<const std::string> buckets) {
   const OwnedRows rows(groups);
   Inventory out;
-  for (const Tables::Entry& top : rows.entries_in(metadata::kRootDirectory)) {
+  for (const NamedDentry& top : rows.entries_in(metadata::kRootDirectory)) {
     const std::string path = '/' + top.name;
     if (std::ranges::count(buckets, path) > 0) add_tree(rows, top.dentry.id, path, out);
     if (path != "/.trash") continue;
-    for (const Tables::Entry& entry : rows.entries_in(top.dentry.id))
+    for (const NamedDentry& entry : rows.entries_in(top.dentry.id))
       if (entry.dentry.removed &&
           std::ranges::count(buckets, bucket_of(entry.dentry.removed->path)) > 0)
         add_item(rows, entry, "/.trash/" + entry.name, out.trash);

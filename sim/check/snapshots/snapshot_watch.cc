@@ -8,6 +8,7 @@
 
 #include "core/namespace/partition/join.h"
 #include "core/namespace/snapshots/fetched_rows.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::sim {
@@ -23,14 +24,15 @@ class SnapshotRowCheck {
   void directory(InodeId id, const std::string& path) {
     compare(metadata::key::directory(id), slot_of(id), path);
     compare(metadata::key::times(id), slot_of(id), path);
-    const auto mark = last_mark(owner(slot_of(id)).rows(), id);
+    const auto mark = last_mark(owner(slot_of(id)).local().tree(), id);
     const metadata::KeyInterval keys = metadata::key::all_of(id.value, metadata::Tag::kDentry);
     std::multiset<std::pair<std::string, std::string>> found, expected;
     for (const metadata::Tables* group : groups_)
       for (metadata::SnapshotNameCursor at(*group, record_.number, keys, mark ? &*mark : nullptr);
            at.valid(); at.next())
         if (!at.value().empty()) found.emplace(at.key(), at.value());
-    for (auto at = then_.rows().seek(keys.begin); at.valid() && at.key() < keys.end; at.next())
+    for (auto at = then_.local().tree().seek(keys.begin); at.valid() && at.key() < keys.end;
+         at.next())
       expected.emplace(at.key(), at.value());
     if (found != expected) wrong(path, "has other names");
     for (const auto& [key, value] : expected) {
@@ -38,7 +40,7 @@ class SnapshotRowCheck {
       const std::string below = path + '/' + key.substr(keys.begin.size());
       if (entry.kind == metadata::EntryKind::kFile)
         file(entry.file(), below);
-      else if (entry.id != then_.packs())
+      else if (entry.id != then_.local().usage().packs())
         directory(entry.id, below);
     }
   }
@@ -47,7 +49,8 @@ class SnapshotRowCheck {
 
  private:
   const metadata::Tables& owner(Slot slot) const {
-    return **std::ranges::find_if(groups_, [slot](auto* group) { return group->owns_slot(slot); });
+    return **std::ranges::find_if(groups_,
+                                  [slot](auto* group) { return group->local().owns_slot(slot); });
   }
 
   void wrong(const std::string& path, std::string_view fault) {
@@ -56,7 +59,8 @@ class SnapshotRowCheck {
   }
 
   void compare(const std::string& key, Slot slot, const std::string& path) {
-    if (owner(slot).row_at(record_.number, key).value != then_.rows().find(key).value_or(""))
+    if (row_at(owner(slot).local(), record_.number, key).value !=
+        then_.local().tree().find(key).value_or(""))
       wrong(path, "has another row");
   }
 
@@ -66,7 +70,7 @@ class SnapshotRowCheck {
     const std::string key = metadata::key::file(handle);
     const Slot slot = slot_of(handle.file);
     const auto now =
-        metadata::decode<metadata::FileRow>(owner(slot).row_at(record_.number, key).value);
+        metadata::decode<metadata::FileRow>(row_at(owner(slot).local(), record_.number, key).value);
     if (now && then.block_count() > 0 && now->policy.is_weaker_than(then.policy)) {
       then.policy = now->policy;
       if (then != *now) wrong(path, "has another row");
@@ -113,11 +117,13 @@ bool SnapshotWatch::is_about_snapshots(const metadata::Operation& operation) {
 }
 
 void SnapshotWatch::follow(const Groups& groups) {
-  const auto& records = groups.front()->snapshots().records;
+  const auto& records = groups.front()->local().snapshots().records;
   std::erase_if(moments_, [&](const auto& moment) { return !records.contains(moment.first); });
   size_t complete = 0;
   for (const auto& [number, record] : records) {
-    const auto has_begun = [&](auto* group) { return group->snapshots().records.contains(number); };
+    const auto has_begun = [&](auto* group) {
+      return group->local().snapshots().records.contains(number);
+    };
     const bool all_have_begun = std::ranges::all_of(groups, has_begun);
     if (all_have_begun && !moments_.contains(number))
       moments_[number] =
@@ -133,7 +139,7 @@ void SnapshotWatch::follow(const Groups& groups) {
 }
 
 void SnapshotWatch::follow_exports(const Groups& groups) {
-  const auto& records = groups.front()->snapshots().records;
+  const auto& records = groups.front()->local().snapshots().records;
   std::erase_if(exported_, [&](const auto& known) { return !records.contains(known.first); });
   for (const auto& [number, record] : records) {
     if (record.origin != metadata::SnapshotOrigin::kExport || exported_.contains(number)) continue;
@@ -152,7 +158,7 @@ void SnapshotWatch::check_exports(const Groups& groups) const {
   for (const auto& [number, blocks] : exported_) {
     for (const BlockId id : blocks) {
       const auto keeps = [id](const metadata::Tables* group) {
-        const auto block = group->owns_slot(slot_of(id)) ? group->block(id) : std::nullopt;
+        const auto block = group->local().owns_slot(slot_of(id)) ? group->block(id) : std::nullopt;
         return block && !block->is_garbage();
       };
       if (std::ranges::none_of(groups, keeps))
@@ -164,7 +170,7 @@ void SnapshotWatch::check_exports(const Groups& groups) const {
 
 void SnapshotWatch::check(const Groups& groups) const {
   check_exports(groups);
-  for (const auto& [number, record] : groups.front()->snapshots().records) {
+  for (const auto& [number, record] : groups.front()->local().snapshots().records) {
     const auto then = moment(number);
     if (!record.directory || !then) continue;
     if (const auto top = then->stat(record.path); top && top->id == record.directory)

@@ -19,7 +19,7 @@ void add_blocks(const metadata::Tables& tables, const metadata::FileRow& row,
 // The last block of a file that is appended to has bytes though its extent has no length yet.
 std::set<BlockId> blocks_of_files(const metadata::Tables& tables) {
   std::set<BlockId> blocks;
-  for (auto at = tables.rows().seek(""); at.valid(); at.next()) {
+  for (auto at = tables.local().tree().seek(""); at.valid(); at.next()) {
     const auto key = metadata::key::parse(at.key());
     if (!key || key->tag != metadata::Tag::kFile) continue;
     const auto file = metadata::decode<metadata::FileRow>(at.value());

@@ -79,7 +79,7 @@ LedgerRecount recount_ledger(const metadata::Tables& tables) {
   recount.version_bytes = lengths_below(tables, metadata::kRootDirectory).versions - trash.versions;
   std::map<BlockId, UsedRanges> used;
   std::map<BlockId, metadata::BlockRow> blocks;
-  for (auto at = tables.rows().seek(""); at.valid(); at.next()) {
+  for (auto at = tables.local().tree().seek(""); at.valid(); at.next()) {
     const metadata::Tag tag = metadata::key::tag_of(at.key());
     if (tag == metadata::Tag::kBlock) {
       blocks[BlockId(metadata::key::id_of(at.key()))] =

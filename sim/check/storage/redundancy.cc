@@ -85,7 +85,7 @@ std::string lack_of(const BlockRow& row, const ClusterMap& map) {
 }
 
 std::string find_lack(const metadata::StateMachine& state) {
-  const auto& rows = state.tables().rows();
+  const auto& rows = state.tables().local().tree();
   for (auto at = rows.seek(""); at.valid(); at.next()) {
     const auto parsed = metadata::key::parse(at.key());
     if (!parsed || parsed->tag != metadata::Tag::kBlock) continue;

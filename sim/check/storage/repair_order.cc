@@ -25,7 +25,7 @@ bool is_at_risk(const metadata::StateMachine& state, BlockId block) {
 }
 
 BlockId first_at_risk(const metadata::StateMachine& state) {
-  for (auto at = state.tables().rows().seek(""); at.valid(); at.next()) {
+  for (auto at = state.tables().local().tree().seek(""); at.valid(); at.next()) {
     const auto key = metadata::key::parse(at.key());
     if (key && key->tag == metadata::Tag::kBlock && is_at_risk(state, BlockId(key->id)))
       return BlockId(key->id);

@@ -155,7 +155,7 @@ const DurableDisk* ShardCensus::disk_of(NodeId node) const {
 
 std::vector<BlockId> ShardCensus::blocks() const {
   std::vector<BlockId> ids;
-  for (auto at = state_.tables().rows().seek(""); at.valid(); at.next()) {
+  for (auto at = state_.tables().local().tree().seek(""); at.valid(); at.next()) {
     const auto parsed = metadata::key::parse(at.key());
     if (parsed && parsed->tag == metadata::Tag::kBlock) ids.emplace_back(parsed->id);
   }

@@ -98,7 +98,7 @@ bool SpaceRecount::Pack::is_sparse() const {
 }
 
 SpaceRecount recount_space(const metadata::Tables& tables) {
-  const Rows rows = read_rows(tables.rows());
+  const Rows rows = read_rows(tables.local().tree());
   SpaceRecount recount;
   recount.file_bytes = bytes_below_root(rows);
   const bool rewrites = tables.settings().settings.cluster_version >= metadata::kAgingVersion;
@@ -125,7 +125,7 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     const bool sealed = block.state == metadata::BlockState::kSealed;
     if (sealed) recount.block_bytes += block.length;
     // Bytes that were overwritten or cut off must come back, too.
-    const bool may_be_held = tables.snapshots().any() &&
+    const bool may_be_held = tables.local().snapshots().any() &&
                              used->second * 100 >= block.length * limits::kHeldLivePercentMin;
     if (sealed && !block.append && rewrites && !may_be_held)
       recount.packs[id] = {block.length, used->second};
@@ -138,7 +138,7 @@ SpaceRecount recount_space(const metadata::Tables& tables) {
     if (file.state == metadata::FileState::kUpload && file.lease() == metadata::LeaseKind::kCopy)
       for (const auto& extent : file.extents) recount.packs.erase(extent.block);
   // A snapshot would keep the old block beside the moved bytes, so only very sparse blocks move.
-  if (tables.snapshots().any())
+  if (tables.local().snapshots().any())
     std::erase_if(recount.packs, [](const auto& pack) {
       return pack.second.live * 100 >= pack.second.length * limits::kHeldLivePercentMin;
     });

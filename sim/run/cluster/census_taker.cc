@@ -169,7 +169,7 @@ void CensusTaker::judge_compaction(Instant now, Duration within) {
 SpaceRecount CensusTaker::check_space() {
   const auto& tables = shadow_.state().tables();
   const SpaceRecount recount = recount_space(tables);
-  check_recount(recount, tables.counters(), tables.use(metadata::kRootDirectory).bytes,
+  check_recount(recount, tables.local().counters(), tables.use(metadata::kRootDirectory).bytes,
                 violations_);
   return recount;
 }

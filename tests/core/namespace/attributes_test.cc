@@ -225,13 +225,13 @@ TEST_CASE("every operation on names asks for leave to change their directories")
       small("/d/f"),
       Publish{.file = upload->file, .epoch = upload->epoch, .path = "/d/new"},
   };
-  const auto digest = fs.machine.tables().rows().digest();
+  const auto digest = fs.machine.tables().local().tree().digest();
   for (const Operation& operation : refused) {
     CAPTURE(operation_name(operation));
     CHECK_EQ(outcome(ask_as(fs, kEve, operation)), "denied");
   }
   CHECK_EQ(fs.names("/d"), "f sub/");
-  CHECK_NE(digest, fs.machine.tables().rows().digest());  // the results of the session
+  CHECK_NE(digest, fs.machine.tables().local().tree().digest());  // the results of the session
   for (const Operation& operation : refused) {
     CAPTURE(operation_name(operation));
     CHECK_NE(outcome(ask_as(fs, kAda, operation)), "denied");

@@ -71,7 +71,7 @@ TEST_CASE("a block of a pack is sparse when it is settled and files have little 
   // A second file that refers to the same bytes hides no dead bytes.
   REQUIRE_EQ(outcome(fs.ask(Copy{.from = "/a", .to = "/copy", .version = {}})), "ok");
   fs.check_sound();
-  CHECK_EQ(fs.machine.tables().rewrites().dead_bytes(), 501u);
+  CHECK_EQ(fs.machine.tables().local().rewrites().dead_bytes(), 501u);
   REQUIRE_EQ(outcome(fs.ask(Truncate{.path = "/copy", .length = 0})), "ok");
   fs.check_sound();
   CHECK_EQ(fs.sparse().size(), 1u);
@@ -153,9 +153,9 @@ TEST_CASE(
   const auto [from, to] = fs.two();
   const auto move = fs.move_of("/b", to, 0);
   const auto refused = [&](const MovePacked& wrong) {
-    const auto rows = fs.machine.tables().rows().digest();
+    const auto rows = fs.machine.tables().local().tree().digest();
     const auto out = fs.move_bytes(wrong);
-    CHECK_EQ(fs.machine.tables().rows().digest(), rows);
+    CHECK_EQ(fs.machine.tables().local().tree().digest(), rows);
     return out;
   };
   auto wrong = move;

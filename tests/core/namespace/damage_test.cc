@@ -88,7 +88,7 @@ TEST_CASE("readers are told of lost shards when there are too few others") {
 TEST_CASE("verdicts on what a server does not hold change nothing") {
   ClusterFixture fs;
   OneBlock one(fs);
-  const auto digest = fs.machine.tables().rows().digest();
+  const auto digest = fs.machine.tables().local().tree().digest();
   one.judge(one.node(2), one.verdict(3, false));  // that one is another server's
   auto wrong = one.verdict(3, false);
   wrong.generation = Generation(2);
@@ -100,7 +100,7 @@ TEST_CASE("verdicts on what a server does not hold change nothing") {
   wrong.block = BlockId(12345);
   one.judge(one.node(3), wrong);
   one.judge(NodeId(0), one.verdict(3, false));
-  CHECK_EQ(fs.machine.tables().rows().digest(), digest);
+  CHECK_EQ(fs.machine.tables().local().tree().digest(), digest);
   CHECK_EQ(outcome(fs.lead(
                JudgeShards{one.node(0), std::vector<ShardVerdict>(limits::kVerdictsPerEntry + 1)})),
            "invalid");

@@ -99,12 +99,12 @@ TEST_CASE("rename answers as POSIX does") {
       REQUIRE(fs.make_directory(path).has_value());
     }
     for (const char* path : {"/f", "/g", "/full/x"}) REQUIRE(fs.put(path, {9}).has_value());
-    const auto rows = fs.machine.tables().rows().size();
+    const auto rows = fs.machine.tables().local().tree().size();
     const auto source = fs.machine.stat(row.from);
     CHECK_EQ(outcome(fs.move(row.from, row.to)), row.outcome);
     check_sound(fs);
     if (std::string(row.outcome) != "ok") {
-      CHECK_EQ(fs.machine.tables().rows().size(), rows);
+      CHECK_EQ(fs.machine.tables().local().tree().size(), rows);
       continue;
     }
     CHECK((fs.machine.stat(row.to)->id == source->id));

@@ -122,7 +122,7 @@ bool fs_put_more(ClusterFixture& fs) {
 
 void collect_ids(const StateMachine& machine, std::set<uint64_t>& inodes,
                  std::set<uint64_t>& blocks) {
-  for (auto at = machine.tables().rows().seek(""); at.valid(); at.next()) {
+  for (auto at = machine.tables().local().tree().seek(""); at.valid(); at.next()) {
     const auto parsed = *key::parse(at.key());
     if (parsed.tag == Tag::kDirectory) inodes.insert(parsed.id);
     if (parsed.tag == Tag::kFile) inodes.insert(key::file_of(parsed.tail).value);
@@ -387,7 +387,8 @@ TEST_CASE("servers that the cluster did not give an id, and tops that lie somewh
   };
   CHECK_EQ(change_top(kRootDirectory, {}), "ok");
   CHECK_EQ(change_top(kRootDirectory, old.machine.stat("/a")->id), "corrupt");
-  const InodeId tree(key::outbox_id_of(key::parse(*old.machine.tables().removals().begin())->tail));
+  const InodeId tree(
+      key::outbox_id_of(key::parse(*old.machine.tables().backlog().removals.begin())->tail));
   CHECK_EQ(change_top(tree, {}), "ok");
   CHECK_EQ(change_top(tree, kRootDirectory), "corrupt");
 }
@@ -422,8 +423,8 @@ Response import_chain(ClusterFixture& fs, uint64_t count, InodeId top) {
 
 // Each row and each directory once, and not each directory for each of those below it.
 void check_linear(const StateMachine& machine) {
-  CHECK_LE(machine.tables().scan_uses().steps,
-           machine.tables().rows().size() + 4 * machine.counters().directories);
+  CHECK_LE(machine.tables().local().recount_usage().steps,
+           machine.tables().local().tree().size() + 4 * machine.counters().directories);
 }
 
 TEST_CASE("a ring of directories is refused, with no more work than others") {

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "core/namespace/store/access/session_rows.h"
+
 #include "tests/core/namespace/cluster_fixture.h"
 
 #include "tests/doctest.h"
@@ -27,11 +29,11 @@ Forgery sound_state() {
   REQUIRE(fs.remove("/gone").has_value());
   REQUIRE(fs.write("/open", {100}).has_value());
   Forgery out;
-  const BTreeView& rows = fs.machine.tables().rows();
+  const BTreeView& rows = fs.machine.tables().local().tree();
   for (auto at = rows.seek(""); at.valid(); at.next()) {
-    REQUIRE(out.tables.restore(at.key(), at.value()).has_value());
+    REQUIRE(out.tables.store().restore(at.key(), at.value()).has_value());
   }
-  out.tables.finish_restore();
+  out.tables.store().finish_restore();
   const auto location = fs.machine.locate("/f", {});
   out.file = location->file;
   out.small = fs.machine.locate("/small", {})->file;
@@ -81,7 +83,8 @@ TEST_CASE("a directory that knows a block as what it is not is found") {
         "as what it is not");
   names(violation(forge([](Forgery&, BlockRow& b) { b.known_in = InodeId(0); })),
         "as what it is not");
-  names(violation(forge([&](Forgery& f, BlockRow&) { f.tables.erase_known(f.directory, digest); })),
+  names(violation(
+            forge([&](Forgery& f, BlockRow&) { f.tables.erase(key::known(f.directory, digest)); })),
         "is not known in directory");
   names(violation(forge([&](Forgery& f, BlockRow&) {
           f.tables.put(f.directory, digest, KnownRow{.block = BlockId(77)});
@@ -90,7 +93,7 @@ TEST_CASE("a directory that knows a block as what it is not is found") {
   names(violation(forge([](Forgery&, BlockRow& b) { b.disowned = true; })),
         "is disowned and known");
   names(violation([&](Forgery& f) {
-          for (auto at = f.tables.rows().seek(""); at.valid(); at.next()) {
+          for (auto at = f.tables.local().tree().seek(""); at.valid(); at.next()) {
             const auto parsed = key::parse(at.key());
             if (parsed->tag != Tag::kOutbox) continue;
             const BlockId garbage(key::outbox_id_of(parsed->tail));
@@ -201,7 +204,7 @@ TEST_CASE("a file with no name or two is found") {
                        {.kind = EntryKind::kFile, .id = f.file.file, .home = f.file.home});
         }),
         "2 names");
-  names(violation([](Forgery& f) { f.tables.erase_file(f.file); }), "no row");
+  names(violation([](Forgery& f) { f.tables.erase(key::file(f.file)); }), "no row");
 }
 
 TEST_CASE("a block that is lost, shared, wanting or doubled on a server is found") {
@@ -212,7 +215,7 @@ TEST_CASE("a block that is lost, shared, wanting or doubled on a server is found
       f.tables.put(f.block, row);
     });
   };
-  names(violation([](Forgery& f) { f.tables.erase_block(f.block); }), "has no row");
+  names(violation([](Forgery& f) { f.tables.erase(key::block(f.block)); }), "has no row");
   names(change_block([](BlockRow& b) { b.state = BlockState::kGarbage; }), "is garbage");
   names(change_block([](BlockRow& b) { b.state = BlockState::kOpen; }), "not whole");
   names(change_block([](BlockRow& b) { b.length = 99; }), "not whole");
@@ -277,9 +280,12 @@ TEST_CASE("an id above its counter and results without a session are found") {
           f.tables.put(slot_of(f.block), row);
         }),
         "above its slot's counter");
-  names(violation([](Forgery& f) { f.tables.put(ClientId(77), RequestId(1), Response(Done{})); }),
+  names(violation(
+            [](Forgery& f) { put_result(f.tables, ClientId(77), RequestId(1), Response(Done{})); }),
         "outlived");
-  names(violation([](Forgery& f) { f.tables.put(ClientId(1), RequestId(999), Response(Done{})); }),
+  names(violation([](Forgery& f) {
+          put_result(f.tables, ClientId(1), RequestId(999), Response(Done{}));
+        }),
         "counts");
 }
 

@@ -362,9 +362,9 @@ class Run {
   void send_again() {
     if (sent_.empty()) return;
     const auto& [command, answer] = sent_[random_.below(sent_.size())];
-    const auto rows = first_.tables().rows().digest();
+    const auto rows = first_.tables().local().tree().digest();
     const Response again = apply(command);
-    RC_ASSERT(first_.tables().rows().digest() == rows);
+    RC_ASSERT(first_.tables().local().tree().digest() == rows);
     const bool remembered = command.request.value + kWindow >= request_.value;
     RC_ASSERT((remembered ? again == answer : outcome(again) == "unknown"));
   }

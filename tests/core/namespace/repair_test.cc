@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "core/namespace/store/access/features.h"
+
 #include "tests/core/namespace/cluster_fixture.h"
 
 #include "tests/doctest.h"
@@ -77,9 +79,9 @@ TEST_CASE("a repaired shard is where it was rebuilt, and its block at full width
   CHECK_EQ(fs.row().placement_version, PlacementVersion(2));
   check_sound(fs);
   // Its answer was lost, and it comes again.
-  const auto digest = fs.machine.tables().rows().digest();
+  const auto digest = fs.machine.tables().local().tree().digest();
   CHECK_EQ(outcome(fs.lead(repair)), "precondition");
-  CHECK_EQ(fs.machine.tables().rows().digest(), digest);
+  CHECK_EQ(fs.machine.tables().local().tree().digest(), digest);
 }
 
 TEST_CASE("a repair is refused when it would break what is promised of a block") {
@@ -191,7 +193,7 @@ TEST_CASE("the cluster's strategy chooses the servers, and is stored with its se
   REQUIRE(fs.ask(SetStrategy{placement::StrategyKind::kFirstHealthy}));
   const Tables& tables = fs.machine.tables();
   for (uint64_t seed = 0; seed < 10; ++seed) {
-    const auto chosen = tables.strategy().choose(tables.map(), {.count = 2, .seed = seed});
+    const auto chosen = placement_strategy(tables).choose(tables.map(), {.count = 2, .seed = seed});
     CHECK((chosen == std::vector{NodeId(1), NodeId(2)}));
   }
   CHECK((decode<SettingsRow>(encode(tables.settings())).value() == tables.settings()));

@@ -29,10 +29,10 @@ TEST_CASE("a retried link and unlink change nothing the second time") {
   // Meanwhile others put new files at both names: a retry must not touch them.
   REQUIRE(fs.put("/f", {20}).has_value());
   REQUIRE(fs.put("/g", {20}).has_value());
-  const auto rows = fs.machine.tables().rows().digest();
+  const auto rows = fs.machine.tables().local().tree().digest();
   CHECK_EQ(outcome(fs.apply(move)), "ok");
   CHECK_EQ(outcome(fs.apply(remove)), "ok");
-  CHECK_EQ(fs.machine.tables().rows().digest(), rows);
+  CHECK_EQ(fs.machine.tables().local().tree().digest(), rows);
   CHECK_EQ(fs.names("/"), "f g h");
 }
 
@@ -108,22 +108,22 @@ TEST_CASE("a session remembers a bounded number of answers, and forgets acknowle
   CHECK_EQ(outcome(fs.apply(command(fs.client, next, 2, remove))), "not_found");
   CHECK_EQ(outcome(fs.apply(command(fs.client, next, 2, remove))), "not_found");
   REQUIRE(check_invariants(fs.machine).has_value());
-  const auto rows = fs.machine.tables().rows().size();
+  const auto rows = fs.machine.tables().local().tree().size();
   CHECK_EQ(outcome(fs.apply(command(fs.client, next + 1, next + 1, remove))), "not_found");
-  CHECK_EQ(fs.machine.tables().rows().size(), rows - limits::kSessionResultsMax + 1);
+  CHECK_EQ(fs.machine.tables().local().tree().size(), rows - limits::kSessionResultsMax + 1);
   CHECK(check_invariants(fs.machine).has_value());
 }
 
 TEST_CASE("an expired session leaves nothing behind, whatever its requests were numbered") {
   ClusterFixture fs;
   const ClientId client = fs.new_client();
-  const auto rows = fs.machine.tables().rows().size();
+  const auto rows = fs.machine.tables().local().tree().size();
   REQUIRE_EQ(outcome(fs.apply(command(client, 1, 1, Remove{.path = "/none"}))), "not_found");
   REQUIRE_EQ(outcome(fs.apply(command(client, UINT64_MAX, 1, Remove{.path = "/none"}))),
              "not_found");
   const auto open = fs.machine.sessions(ClientId(client.value - 1), 1).at(0);
   REQUIRE_EQ(outcome(fs.lead(ExpireSession{.client = client, .epoch = open.epoch})), "ok");
-  CHECK_EQ(fs.machine.tables().rows().size(), rows - 1);
+  CHECK_EQ(fs.machine.tables().local().tree().size(), rows - 1);
   CHECK(check_invariants(fs.machine).has_value());
 }
 

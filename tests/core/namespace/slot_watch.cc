@@ -38,7 +38,7 @@ size_t differences(const std::map<Slot, uint64_t>& before, const std::map<Slot, 
 }  // namespace
 
 void SlotWatch::applied(const StateMachine& machine, const Operation& operation) {
-  const BTreeView& rows = machine.tables().rows();
+  const BTreeView& rows = machine.tables().local().tree();
   const bool known = known_;
   known_ = rows.size() <= kRowsMax;
   if (!known_) return;

@@ -186,7 +186,7 @@ Names with_mounts() {
       RestoreEntry{.path = "/top/b/i", .step = RestoreStep::kLink, .linked_path = "/top/a/i"}));
   for (const char* path : {"/top/b/f", "/top/b/g", "/top/b/h"})
     require(fs.ask(RemoveEntry{.path = path}));
-  const std::set<FileHandle>& lingering = fs.machine.tables().lingering();
+  const std::set<FileHandle>& lingering = fs.machine.tables().local().posix().lingering();
   require(fs.lead(EndLingering{{lingering.begin(), lingering.end()}}));
   return fs.slots.seen();
 }

@@ -12,9 +12,9 @@ namespace {
 
 // A replica that starts from a Raft snapshot must count the same.
 SpaceCounts checked_space(ClusterFixture& fs) {
-  CHECK(fs.machine.tables().space_adds_up());
-  const SpaceCounts counts = fs.machine.tables().space();
-  CHECK(copy_through_snapshot(fs.machine, 4096)->tables().space() == counts);
+  CHECK(fs.machine.tables().local().space_adds_up());
+  const SpaceCounts counts = fs.machine.tables().local().space();
+  CHECK(copy_through_snapshot(fs.machine, 4096)->tables().local().space() == counts);
   return counts;
 }
 

@@ -6,6 +6,7 @@
 #include "core/namespace/rules/cluster/cluster.h"
 #include "core/namespace/rules/cluster/sessions.h"
 #include "core/namespace/rules/tree/directories.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
 
@@ -224,12 +225,12 @@ TEST_CASE("a slot whose ids are used up refuses files and blocks, and no id is u
   for (int i = 0; i < 2; ++i) {
     SlotRow full;
     full.next_inode = uint64_t{1} << kCounterBits;
-    tables.put(probe.new_directory_slot(Slot(0)), full);
+    tables.put(new_directory_slot(probe, Slot(0)), full);
   }
   REQUIRE(apply(tables, entry, MakeDirectory{.path = "/d"}));
   const InodeId made = tables.dentry(kRootDirectory, "d")->id;
   CHECK_EQ(counter_of(made), SlotRow().next_inode);
-  CHECK((slot_of(made) == probe.new_directory_slot(Slot(0))));
+  CHECK((slot_of(made) == new_directory_slot(probe, Slot(0))));
 }
 
 TEST_CASE("a file of as many blocks as there can be may have its last ones placed anew") {

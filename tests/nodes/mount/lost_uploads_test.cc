@@ -53,8 +53,8 @@ TEST_CASE("a mount stores its bytes however often its session ends before their 
     int expiries = 0;
     const auto expire_owner = [&](const metadata::WriteInode& write) {
       const metadata::Tables& tables = cluster.metadata.machine.tables();
-      const ClientId owner = tables.uploads().at(*write.bytes->upload).client;
-      const auto session = tables.session(owner);
+      const ClientId owner = tables.local().leases().uploads().at(*write.bytes->upload).client;
+      const auto session = tables.local().leases().session(owner);
       if (!session || expiries == kExpiries) return;
       CHECK(cluster.metadata.apply(metadata::ExpireSession{owner, session->epoch}));
       ++expiries;

@@ -142,15 +142,16 @@ struct WatchedOutcome {
   void lock(const std::string& key) {
     metadata::LockRow locked{.since = kSince, .claim = {}};
     locked.claim.exclusive.add({metadata::KeyInterval::of(key)});
-    groups[kUpperGroup].put_row(metadata::key::lock(kUpperGroup, id), metadata::pack(locked));
+    groups[kUpperGroup].store().put_row(metadata::key::lock(kUpperGroup, id),
+                                        metadata::pack(locked));
   }
   void decide() {
-    groups[kRootGroup].put_row(metadata::key::decision(id),
-                               metadata::pack(metadata::DecisionRow{{outcome}}));
+    groups[kRootGroup].store().put_row(metadata::key::decision(id),
+                                       metadata::pack(metadata::DecisionRow{{outcome}}));
     watch.follow(kRootGroup, {});
   }
   void unlock(std::optional<metadata::Outcome> brought) {
-    groups[kUpperGroup].put_row(metadata::key::lock(kUpperGroup, id), std::nullopt);
+    groups[kUpperGroup].store().put_row(metadata::key::lock(kUpperGroup, id), std::nullopt);
     const metadata::UnlockRows step{id, std::move(brought)};
     watch.follow(kUpperGroup, {.operation = metadata::as_operation(step)});
   }

@@ -153,7 +153,7 @@ Work fill_map(const StateMachine& machine) {
   std::map<std::string, std::string> rows;
   Work work;
   const auto begin = Clock::now();
-  for (auto at = machine.tables().rows().seek(""); at.valid(); at.next()) {
+  for (auto at = machine.tables().local().tree().seek(""); at.valid(); at.next()) {
     rows.insert_or_assign(std::string(at.key()), std::string(at.value()));
     ++work.count;
   }
@@ -164,7 +164,7 @@ Work fill_map(const StateMachine& machine) {
 // Keys and values of each kind of row.
 json bytes_by_tag(const StateMachine& machine) {
   std::map<char, uint64_t> bytes;
-  for (auto at = machine.tables().rows().seek(""); at.valid(); at.next())
+  for (auto at = machine.tables().local().tree().seek(""); at.valid(); at.next())
     bytes[static_cast<char>(key::parse(at.key())->tag)] += at.key().size() + at.value().size();
   json out = json::object();
   for (const auto& [tag, count] : bytes) out[std::string(1, tag)] = count;

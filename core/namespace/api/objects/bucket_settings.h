@@ -1,5 +1,5 @@
 #pragma once
-// BucketSettings: the facts from a bucket's labels that every write into it needs. Tables derives
+// BucketSettings: the facts from a bucket's labels that every write into it needs. An index takes
 // them from the row of each top-level directory, so that no write decodes the bucket's documents.
 
 #include <cstdint>

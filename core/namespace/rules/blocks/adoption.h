@@ -3,7 +3,7 @@
 // their shards. Such shards are adopted where chunk servers report them.
 //
 // Only a shard with a higher placement version than its row is adopted, because no deletion order
-// can be under way for it. The row keeps its version, so that its other moved shards stay
+// can be in flight for it. The row keeps its version, so that its other moved shards stay
 // protected.
 
 #include <optional>
@@ -24,7 +24,7 @@ bool is_ahead_of_row(const Tables& tables, const FoundShard& shard);
 std::optional<BlockRow> adopted(const Tables& tables, const FoundShard& shard);
 
 // Whether the shard's block was converted or recoded after its row was written, and no deletion
-// order can be under way for the shard.
+// order can be in flight for the shard.
 bool is_converted_since(const Tables& tables, const FoundShard& shard);
 // Whether the shards are enough for their block, each on a server of its own.
 bool is_complete(const Tables& tables, const AdoptConversion& found);

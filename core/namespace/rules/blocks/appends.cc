@@ -24,6 +24,8 @@
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -43,18 +45,19 @@ Result<> check_avoided(const std::vector<NodeId>& avoid) {
 // At most `count` live servers, those that the sender reaches first: a primary is among the first.
 std::vector<NodeId> reachable_first(const Tables& tables, placement::Choice choice,
                                     const std::vector<NodeId>& avoid) {
-  if (avoid.empty()) return tables.strategy().choose(tables.map(), choice);
+  if (avoid.empty()) return placement_strategy(tables).choose(tables.map(), choice);
   placement::ClusterMap map = tables.map();
   for (const NodeId node : avoid) {
     const auto* known = map.find(node);
     if (known == nullptr || known->state != NodeState::kLive) continue;
     CHECK(map.set_state(node, NodeState::kSuspect).has_value());
   }
-  auto chosen = tables.strategy().choose(map, choice);
+  auto chosen = placement_strategy(tables).choose(map, choice);
   if (chosen.size() == choice.count) return chosen;
   choice.count -= static_cast<uint32_t>(chosen.size());
   choice.exclude = chosen;
-  for (const NodeId node : tables.strategy().choose(tables.map(), choice)) chosen.push_back(node);
+  for (const NodeId node : placement_strategy(tables).choose(tables.map(), choice))
+    chosen.push_back(node);
   return chosen;
 }
 
@@ -100,9 +103,9 @@ Result<Target> make_target(const Tables& tables, const EntryContext& entry,
 Result<Target> find_pack(const Tables& tables, const OpenAppend& operation) {
   TRY(policy, policy_of_pack(operation.path));
   TRY(place, resolve(tables, operation.path));
-  if (!tables.keeps_pack(operation.path))
+  if (!tables.local().keeps_pack(operation.path))
     return fail(Code::kInvalid, "{} is not a pack of small files", shown(operation.path));
-  if (!tables.packs() || place.parent() != tables.packs()) {
+  if (!tables.unguarded().usage().packs() || place.parent() != tables.unguarded().usage().packs()) {
     return fail(Code::kPrecondition,
                 "{} exists, but DogFS did not make it; the bytes of small files need this name: "
                 "move it away",
@@ -152,7 +155,7 @@ Result<Target> find_target(const Tables& tables, const EntryContext& entry,
     TRY_VOID(check_unlocked(tables, entry, place.entry, operation.path));
     return out;
   }
-  if (operation.continues && !goes_on && tables.keeps_objects()) {
+  if (operation.continues && !goes_on && keeps_objects(tables)) {
     return fail(Code::kNotFound, "{} was replaced while it was appended to; open it again",
                 shown(operation.path));
   }
@@ -216,7 +219,7 @@ Result<> check_may_grow(const Tables& tables, const Target& target) {
                 limits::kFileBlocksMax);
   }
   const InodeId home = target.made ? target.place.parent() : target.file.home;
-  if (!tables.has_blocks(slot_of(home), 1)) {
+  if (!tables.local().groups().has_blocks(slot_of(home), 1)) {
     return fail(Code::kTooLarge,
                 "the directory of the file has used up its block numbers; put the file into "
                 "another directory");
@@ -475,9 +478,9 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   TRY_VOID(check_may_grow(tables, target));
   // The block is made for this storage policy. The row goes on naming that of its weakest block.
   const placement::Policy weakest = row.policy;
-  if (tables.has_admission() && !row.pack && !operation.policy)
+  if (has_admission(tables) && !row.pack && !operation.policy)
     row.policy = layout_of_new_bytes(tables, target.place.parent(), row, false).policy;
-  const Slot slot = target.made ? tables.slot_of_name(target.place.parent(), target.place.name)
+  const Slot slot = target.made ? slot_of_name(tables, target.place.parent(), target.place.name)
                                 : slot_of(target.file.file);
   const uint64_t seed = uint64_t{slot.value} << kCounterBits | tables.slot(slot).next_block;
   const auto servers = place_log(tables, row, operation.avoid, seed);
@@ -487,7 +490,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
                 servers.size(), row.pack ? "a pack" : "a file", row.policy.text(),
                 replicas_needed(row));
   }
-  if (target.made) target.file = {target.place.parent(), tables.new_inode(slot)};
+  if (target.made) target.file = {target.place.parent(), allocate_inode(tables, slot)};
   if (target.change) target.change->begin_version(tables, entry, row, false);
   ++row.appends;
   ++row.changes;
@@ -501,7 +504,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   BlockRow block = new_block(tables, row, servers);
   block.append->file = target.file;
   if (!row.extents.empty()) row.policy = weakest;
-  const BlockId id = tables.new_block(slot);
+  const BlockId id = allocate_block_id(tables, slot);
   row.extents.push_back({.file_offset = row.length(), .length = 0, .block = id, .block_offset = 0});
   tables.put(id, block);
   if (target.key) {

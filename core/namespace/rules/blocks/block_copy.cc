@@ -13,6 +13,7 @@
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/pins.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -62,7 +63,7 @@ BlockCopy::BlockCopy(Tables& tables, const EntryContext& entry, FileHandle sourc
 
 FileHandle BlockCopy::share(InodeId home, std::string_view name, const FileRow& copy) {
   if (outdated_) drop_file(tables_, entry_, slot_of(outdated_->home), *outdated_);
-  const FileHandle file = upload_ ? *upload_ : tables_.new_file(home, name);
+  const FileHandle file = upload_ ? *upload_ : allocate_file(tables_, home, name);
   // Mutant M440: a later step of a copy begins one block too far.
   const size_t first = upload_ && MUTANT("M440") ? begin_ + 1 : begin_;
   for (size_t i = first; i < end_; ++i) share_block(tables_, row_.extents[i].block, source_, file);

@@ -30,14 +30,15 @@ class BlockCopy {
   // Whether this entry can share all blocks that are left.
   bool is_last_step() const { return end_ == row_.extents.size(); }
 
-  // A new file or upload is made for this name in `home`.
-  // Unless is_last_step(). Answers UploadStarted; kUnavailable: there are too many uploads.
+  // Both methods below create their new file or upload for the name `name` in `home`.
+  // Shares the next blocks; call it unless is_last_step(). Answers UploadStarted, or kUnavailable
+  // if there are too many uploads.
   Response take_step(InodeId home, std::string_view name);
   struct Copied {
     FileHandle file;
     FileRow row;  // the source's, without its history; the caller writes it
   };
-  // If is_last_step().
+  // Shares the remaining blocks and returns the new file; call it if is_last_step().
   Copied finish(InodeId home, std::string_view name);
 
   // The extents that this step shares; none if they exceed limits::kSharedPerEntry.

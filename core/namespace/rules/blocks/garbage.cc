@@ -14,6 +14,8 @@
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/snapshots/held_blocks.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/recoded_generation.h"
 
 namespace dogfs::metadata {
@@ -57,13 +59,13 @@ void shrink_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandl
     tables.put(file, row);
     return;
   }
-  tables.erase_file(file);
-  tables.erase_outbox(slot, OutboxKind::kDropFile, file.file.value);
+  tables.erase(key::file(file));
+  tables.erase(key::outbox(slot, OutboxKind::kDropFile, file.file.value));
   budget.spend(1);
 }
 
 void drop_child(Tables& tables, const EntryContext& entry, InodeId directory,
-                const Tables::Entry& child, Budget& budget) {
+                const NamedDentry& child, Budget& budget) {
   unlink_name(tables, directory, child.name, child.dentry);
   if (child.dentry.kind == EntryKind::kDirectory)
     return drop_tree(tables, entry, slot_of(directory), child.dentry.id);
@@ -90,14 +92,14 @@ void shrink_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId r
     const auto child = tables.first_entry(here.directory, "");
     if (!child) {
       tables.erase_directory(here.directory);
-      tables.erase_outbox(here.slot, OutboxKind::kRemoveTree, here.directory.value);
+      tables.erase(key::outbox(here.slot, OutboxKind::kRemoveTree, here.directory.value));
       path.pop_back();
       continue;
     }
     drop_child(tables, entry, here.directory, *child, budget);
     const InodeId id = child->dentry.id;
     if (child->dentry.kind == EntryKind::kDirectory)
-      path.push_back({id, tables.outbox_slot(slot_of(here.directory), id)});
+      path.push_back({id, outbox_slot(tables, slot_of(here.directory), id)});
   }
 }
 
@@ -116,14 +118,14 @@ void step(Tables& tables, const EntryContext& entry, const std::string removal, 
 // Work that needs other groups begins a step of its own, so that the work before it is no
 // transaction.
 bool may_use_other_groups(const Tables& tables, const Budget& budget) {
-  return budget.spent() == 0 || tables.in_transaction();
+  return budget.spent() == 0 || in_transaction(tables);
 }
 
 // Drops this group's names in a shared directory that is in removal.
 void sweep(Tables& tables, const EntryContext& entry, InodeId directory, Budget& budget) {
-  for (auto child = tables.first_own_entry(directory, ""); child && budget.left();
-       child = tables.first_own_entry(directory, child->name + '\0')) {
-    const bool shared = tables.is_shared_directory(child->dentry);
+  for (auto child = tables.local().first_own_entry(directory, ""); child && budget.left();
+       child = tables.local().first_own_entry(directory, child->name + '\0')) {
+    const bool shared = tables.local().is_shared_directory(child->dentry);
     if (shared && !may_use_other_groups(tables, budget)) return;
     budget.spend(1);
     // The child is as it was before this transaction, which may have moved a file to its hard link.
@@ -138,26 +140,26 @@ void sweep(Tables& tables, const EntryContext& entry, InodeId directory, Budget&
 // Each group takes its own part of a tree apart. Only a shared directory takes transactions: one
 // drops its name, and another erases its row when all groups have swept it.
 void step_in_group(Tables& tables, const EntryContext& entry, Budget& budget) {
-  for (auto own = tables.next_removal("", false); own && budget.left();
-       own = tables.next_removal(*own, false)) {
+  for (auto own = tables.local().next_removal("", false); own && budget.left();
+       own = tables.local().next_removal(*own, false)) {
     const key::Parsed row = *key::parse(*own);
     if (tables.outbox(slot_of(InodeId(row.id)), key::outbox_kind_of(row.tail),
                       key::outbox_id_of(row.tail)))
       step(tables, entry, *own, budget);
   }
-  for (auto directory = tables.next_directory_to_sweep({}); directory && budget.left();
-       directory = tables.next_directory_to_sweep(*directory))
+  for (auto directory = tables.local().next_directory_to_sweep({}); directory && budget.left();
+       directory = tables.local().next_directory_to_sweep(*directory))
     sweep(tables, entry, *directory, budget);
-  for (auto tree = tables.next_removal("", true);
+  for (auto tree = tables.local().next_removal("", true);
        tree && budget.left() && may_use_other_groups(tables, budget);
-       tree = tables.next_removal(*tree, true)) {
+       tree = tables.local().next_removal(*tree, true)) {
     const key::Parsed row = *key::parse(*tree);
     const InodeId directory(key::outbox_id_of(row.tail));
     // Mutant M404: a shared directory is erased before the other groups have swept it.
-    if (!tables.has_no_names(directory) && !MUTANT("M404")) continue;
+    if (!has_no_names(tables, directory) && !MUTANT("M404")) continue;
     tables.erase_directory(directory);
     // A tree that was removed before the first split has this row in its parent's slot.
-    tables.erase_outbox(slot_of(InodeId(row.id)), OutboxKind::kRemoveTree, directory.value);
+    tables.erase(key::outbox(slot_of(InodeId(row.id)), OutboxKind::kRemoveTree, directory.value));
     budget.spend(1);
   }
 }
@@ -215,13 +217,13 @@ void forget_shard(Tables& tables, NodeId node, const DeletedShard& deleted) {
   forget_formers(*block);
   const bool last =
       all_forgotten(block->shards) && (!block->append || block->append->former.empty());
-  if (!last || tables.referred(deleted.block)) {
+  if (!last || has_referrers(tables, deleted.block)) {
     tables.put(deleted.block, *block);
     return;
   }
   if (MUTANT("M105")) forget_block(tables, *block);
-  tables.erase_block(deleted.block);
-  tables.erase_outbox(slot_of(deleted.block), OutboxKind::kGarbage, deleted.block.value);
+  tables.erase(key::block(deleted.block));
+  tables.erase(key::outbox(slot_of(deleted.block), OutboxKind::kGarbage, deleted.block.value));
 }
 
 // What a shared block of an upload holds others may be reading, and for bytes that were moved out
@@ -243,7 +245,7 @@ OutboxRow outbox_row(const Tables& tables, const EntryContext& entry, Waste wast
 
 void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, const FileRow& pin) {
   const FileHandle held = *pin.holds;
-  tables.erase_file(hold);
+  tables.erase(key::file(hold));
   auto row = tables.file(held);
   if (row && release_pin(tables, entry, hold.file, pin, *row)) tables.put(held, *row);
   if (row && row->awaits_readers) drop_file(tables, entry, slot_of(held.home), held);
@@ -253,9 +255,9 @@ void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, const 
 void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block, InodeId file,
              Waste waste) {
   if (block.shared) {
-    tables.erase_referrer(id, file);
+    tables.erase(key::referrer(id, file));
     // Looked at inside the entry: a copy of the file may have been made since anybody counted.
-    if (tables.referred(id) && !MUTANT("M23")) return;
+    if (has_referrers(tables, id) && !MUTANT("M23")) return;
     if (block.is_garbage()) return;  // only by the planted bug
   }
   CHECK(!block.is_garbage(), "block {} is referred to and garbage", id);
@@ -301,7 +303,7 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
   auto row = tables.file(file);
   CHECK(row.has_value(), "file {} has a name and no row", file.file);
   if (row->holds) return end_hold(tables, entry, file, *row);
-  if (row->state == FileState::kPublished && tables.serves_mounts()) {
+  if (row->state == FileState::kPublished && tables.settings().serves_mounts) {
     if (survives_by_link(tables, entry, file, *row)) return;
     // Mutant M511: a file that a mount has just opened goes with its name.
     row->posix.lingers = !row->pack && !MUTANT("M511");
@@ -318,13 +320,13 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
     row->state = FileState::kDropped;
     return tables.put(file, *row);
   }
-  slot = tables.outbox_slot(slot, file.file);
+  slot = outbox_slot(tables, slot, file.file);
   const bool local = slot == slot_of(file.file) && std::ranges::all_of(row->extents, [&](auto& e) {
                        return slot_of(e.block) == slot;
                      });
   if (local && row->extents.size() <= limits::kDirectBlocksMax && row->spans().empty()) {
     release_extents(tables, entry, file.file, row->extents, ReferredBlocks({}), waste);
-    tables.erase_file(file);
+    tables.erase(key::file(file));
     return;
   }
   leave_to_steps(tables, entry, slot, file, *std::move(row), waste);
@@ -345,7 +347,7 @@ void drop_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId dir
   DirectoryRow row = *tables.directory(directory);
   row.parent = InodeId(0);
   tables.put(directory, row);
-  tables.put(tables.outbox_slot(slot, directory), OutboxKind::kRemoveTree, directory.value,
+  tables.put(outbox_slot(tables, slot, directory), OutboxKind::kRemoveTree, directory.value,
              {.since = entry.index, .home = {}});
 }
 
@@ -380,13 +382,13 @@ Response apply(Tables& tables, const EntryContext& entry, const RemoveStep& oper
                 limits::kRemoveStepMax, operation.limit);
   }
   Budget budget(operation.limit);
-  if (tables.shares_work()) {
+  if (shares_work(tables)) {
     step_in_group(tables, entry, budget);
     return StepTaken{.entries = budget.spent(), .more = budget.spent() > 0};
   }
-  while (budget.left() && !tables.removals().empty())
-    step(tables, entry, *tables.removals().begin(), budget);
-  return StepTaken{.entries = budget.spent(), .more = !tables.removals().empty()};
+  while (budget.left() && !tables.backlog().removals.empty())
+    step(tables, entry, *tables.backlog().removals.begin(), budget);
+  return StepTaken{.entries = budget.spent(), .more = !tables.backlog().removals.empty()};
 }
 
 Response apply(Tables& tables, const EntryContext&, const OrderDeletion& operation) {
@@ -400,7 +402,7 @@ Response apply(Tables& tables, const EntryContext&, const OrderDeletion& operati
     // Looked at again here: since the leader proposed it the block may have gone, and what a file
     // refers to is never deleted.
     if (!block || block->state != BlockState::kGarbage) continue;
-    if (tables.referred(id) && !MUTANT("M23")) continue;
+    if (has_referrers(tables, id) && !MUTANT("M23")) continue;
     block->state = BlockState::kOrdered;
     tables.put(id, *block);
   }

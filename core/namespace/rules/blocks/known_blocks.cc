@@ -53,7 +53,7 @@ Result<> check_asked(const Tables& tables, const FileRow& row, const UseBlocks& 
 
 // The caller writes the row.
 void take_from_volume(Tables& tables, BlockRow& block) {
-  if (block.known_in) tables.erase_known(block.known_in, *block.digest);
+  if (block.known_in) tables.erase(key::known(block.known_in, *block.digest));
   block.known_in = InodeId(0);
 }
 
@@ -74,7 +74,9 @@ BlockId find_known(const Tables& tables, InodeId volume, const FileRow& row,
 // The bound ends the walk when a planted bug has made a loop.
 InodeId volume_of(const Tables& tables, InodeId directory) {
   for (uint64_t steps = 0;
-       directory && steps <= tables.counters().directories + tables.shared_directories(); ++steps) {
+       directory && steps <= tables.unguarded().counters().directories +
+                                 tables.unguarded().groups().shared_directories();
+       ++steps) {
     const auto row = tables.directory(directory);  // that of an upload may be gone
     if (!row) return InodeId(0);
     const auto& mode = row->content_mode;

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/namespace/rules/blocks/blocks.h"
 #include "core/namespace/rules/blocks/uploads.h"
+#include "core/namespace/store/access/features.h"
 #include "core/placement/spare.h"
 
 namespace dogfs::metadata {
@@ -32,7 +33,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PlaceLateShards&
     if (index >= late.servers.size() || !late.servers[index])
       return fail(Code::kInvalid, "block {} has no server for shard {}", operation.block, index);
 
-  const auto spares = placement::choose_spares(tables.strategy(), tables.map(), late);
+  const auto spares = placement::choose_spares(placement_strategy(tables), tables.map(), late);
   for (const auto& [index, node] : spares) block->shards[index].node = node;
   if (!spares.empty()) tables.put(operation.block, *block);
   PlacedBlock moved = placed(operation.block, *block, extent->file_offset);

@@ -15,7 +15,7 @@ Result<> check_room_for_pack(const Tables& tables) {
     if (node.capacity_bytes == 0) return {};  // not known
     free += placement::free_for(node, placement::RoomUse::kNewData);
   }
-  const uint64_t taken = tables.estimated_pack_log_bytes();
+  const uint64_t taken = tables.local().estimated_pack_log_bytes();
   if (taken <= free / 8) return {};
   return fail(
       Code::kNoSpace,

@@ -1,7 +1,7 @@
 #pragma once
-// Whether the disks have room for packing. A pack is replicated first and converted later, so for
-// some minutes its files take about three times the space that their storage policy needs. Writers
-// whose pack is refused give each file a block of its own.
+// Whether the disks have enough free space for packing. A pack is replicated first and converted
+// later, so for some minutes its files take about three times the space that their storage policy
+// needs. Writers whose pack is refused give each file a block of its own.
 
 #include "core/base/error.h"
 

@@ -13,6 +13,7 @@
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -29,7 +30,7 @@ Result<BlockRow> claimable(const Tables& tables, const Claim& operation,
                     block->append && block->append->file == operation.pack && block->append->begun;
   // The append block of a file that was cut is counted like a pack's block, too.
   const bool of_pack = tables.settings().settings.cluster_version < kAgingVersion ||
-                       tables.is_directory_of_packs(operation.pack.home);
+                       (operation.pack.home == tables.local().usage().packs());
   if (!open || !of_pack) {
     return fail(Code::kUnavailable, "block {} is closed for small files of pack {}",
                 operation.block, operation.pack.file);
@@ -157,7 +158,7 @@ bool keeps_packed_bytes(const Tables& tables, const FileRow& row) {
   const bool pinned = row.awaits_readers && (!row.posix.lingers || !row.posix.held.empty());
   return row.state == FileState::kPublished || row.state == FileState::kSpan ||
          (pinned && tables.settings().settings.cluster_version >= kAgingVersion) ||
-         (tables.serves_mounts() && row.posix.claims > 0);
+         (tables.settings().serves_mounts && row.posix.claims > 0);
 }
 
 void note_packed(Tables& tables, FileHandle file, const FileRow& row, BlockId id, bool copied) {
@@ -206,7 +207,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutPacked& opera
   TRY(block, claimable(tables, operation, layout.policy));
   TRY_VOID(to.prepare(tables, entry));
 
-  const FileHandle file = tables.new_file(to.home(), to.name());
+  const FileHandle file = allocate_file(tables, to.home(), to.name());
   FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.segments = std::move(bytes.segments);
   row.extents.push_back({.file_offset = 0,
@@ -239,7 +240,7 @@ Response apply(Tables& tables, const EntryContext& entry, const MovePacked& oper
     return fail(Code::kNotFound, "file {} was removed or replaced", operation.file.file);
   }
   TRY(block, claimable(tables, operation, from->policy));
-  if (tables.serves_mounts()) split_for_move(*row, operation);
+  if (tables.settings().serves_mounts) split_for_move(*row, operation);
   const auto before = exchange(*row, operation);
   if (before.empty()) {
     return fail(Code::kPrecondition, "file {} does not have {} bytes at offset {} of block {}",

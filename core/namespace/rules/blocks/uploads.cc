@@ -19,6 +19,8 @@
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/pins.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/namespace/store/recoded_generation.h"
 #include "core/placement/stand_in.h"
@@ -62,7 +64,7 @@ void give_back(Tables& tables, const EntryContext& entry, FileHandle file, FileR
   const std::vector<Extent> dropped(first, row.extents.end());
   row.extents.resize(kept);
   release_extents(tables, entry, file.file, dropped, ReferredBlocks(row.extents), Waste::kUnread);
-  if (tables.has_admission())
+  if (has_admission(tables))
     for (const Extent& extent : dropped) note_packed(tables, file, row, extent.block);
 }
 
@@ -93,7 +95,7 @@ Response start_payload(Tables& tables, const EntryContext& entry, const InodeNam
   if (found.standing == FoundFile::Standing::kGone)
     return fail(Code::kNotFound, "file {} was removed or replaced", name.file.file);
   TRY_VOID(check_open_access(entry.asker, found.row, Access::kWrite, name.opening.path));
-  InodeId directory = tables.has_admission() ? found.name.directory : InodeId();
+  InodeId directory = has_admission(tables) ? found.name.directory : InodeId();
   const LayoutInForce layout = layout_of_new_bytes(tables, directory, found.row, true);
   for (const FileHandle link : found.row.posix.links)
     if (layout.content_mode == ContentMode::kDedup && !volume_of(tables, directory))
@@ -101,12 +103,12 @@ Response start_payload(Tables& tables, const EntryContext& entry, const InodeNam
   // The home of an upload decides whose blocks it may share, and the file may have left its home.
   const bool has_moved = layout.content_mode != ContentMode::kNone && directory != name.file.home;
   const Slot slot = slot_of(has_moved ? directory : name.file.file);
-  if (!has_room_for_lease(tables, LeaseKind::kUpload) || !tables.has_inodes(slot))
+  if (!has_room_for_lease(tables, LeaseKind::kUpload) || !tables.local().groups().has_inodes(slot))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   TRY_VOID(placement::check_fits(tables.map(), layout.policy));
   return open_upload(tables, entry,
-                     has_moved ? tables.new_file(directory, visible_name(found.name.name))
-                               : FileHandle{name.file.home, tables.new_inode(slot)},
+                     has_moved ? allocate_file(tables, directory, visible_name(found.name.name))
+                               : FileHandle{name.file.home, allocate_inode(tables, slot)},
                      layout);
 }
 
@@ -163,7 +165,7 @@ PlacedBlock allocate(Tables& tables, FileHandle file, const std::vector<NodeId>&
                  .cell_bytes = row.cell_bytes};
   if (policy != row.policy) block.stands_in_for = row.policy;
   for (const NodeId server : servers) block.shards.push_back({.node = server});
-  const BlockId id = tables.new_block(slot_of(file.file));
+  const BlockId id = allocate_block_id(tables, slot_of(file.file));
   tables.put(id, block);
   const uint64_t offset = end_of(row.extents);
   row.extents.push_back({.file_offset = offset, .length = length, .block = id, .block_offset = 0});
@@ -314,7 +316,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& 
   TRY(kept, kept_extents(tables, row, operation));
   // The ids to come seed the choice of servers, so that each block of a file goes elsewhere.
   const Slot slot = slot_of(operation.file.file);
-  if (!tables.has_blocks(slot, operation.lengths.size())) {
+  if (!tables.local().groups().has_blocks(slot, operation.lengths.size())) {
     return fail(Code::kTooLarge,
                 "the directory of the file has used up its block numbers; put the file into "
                 "another directory");
@@ -330,9 +332,9 @@ Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& 
   placement::Planned planned;
   for (size_t i = 0; i < operation.lengths.size(); ++i) {
     const uint64_t seed = uint64_t{slot.value} << kCounterBits | (first + i);
-    TRY(choice,
-        placement::place_block(tables.strategy(), answering ? *answering : tables.map(), policy,
-                               {.seed = seed, .bytes = operation.lengths[i], .planned = &planned}));
+    TRY(choice, placement::place_block(
+                    placement_strategy(tables), answering ? *answering : tables.map(), policy,
+                    {.seed = seed, .bytes = operation.lengths[i], .planned = &planned}));
     servers.push_back(std::move(choice));
   }
   give_back(tables, entry, operation.file, row, kept);

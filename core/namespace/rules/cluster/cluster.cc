@@ -7,6 +7,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/tree/directories.h"
 #include "core/namespace/rules/tree/layouts.h"
+#include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -100,7 +101,7 @@ Response write_node(Tables& tables, Node node) {
     node.starts = merge(known->starts, node.starts);
     if (node == *known) return NodeRegistered{.node = id, .version = tables.map().version()};
   }
-  TRY_VOID(tables.change_map([&](ClusterMap& map) { return map.put(std::move(node)); }));
+  TRY_VOID(tables.store().change_map([&](ClusterMap& map) { return map.put(std::move(node)); }));
   return NodeRegistered{.node = id, .version = tables.map().version()};
 }
 
@@ -129,8 +130,8 @@ Response add_node(Tables& tables, const RegisterNode& operation, const Node* rep
   }
   if (replaced != nullptr) {
     const NodeId old = replaced->id;
-    TRY_VOID(
-        tables.change_map([old](ClusterMap& map) { return map.set_state(old, NodeState::kGone); }));
+    TRY_VOID(tables.store().change_map(
+        [old](ClusterMap& map) { return map.set_state(old, NodeState::kGone); }));
   }
   NodeId id = operation.node;
   if (!id) {
@@ -169,7 +170,8 @@ Response bring_back(Tables& tables, const RegisterNode& operation, const Node& k
   } else {
     Node renamed = *other;
     renamed.name = apart;
-    TRY_VOID(tables.change_map([&](ClusterMap& map) { return map.put(std::move(renamed)); }));
+    TRY_VOID(
+        tables.store().change_map([&](ClusterMap& map) { return map.put(std::move(renamed)); }));
   }
   return write_node(tables, std::move(node));
 }
@@ -248,7 +250,7 @@ std::vector<DirectoryStart> restored(const ClusterMap& map, NodeId id,
 Response apply(Tables& tables, const EntryContext& entry, const CreateCluster& operation) {
   TRY_VOID(check_sizes(operation));
   if (operation.version == 0) return fail(Code::kInvalid, "cluster versions begin at 1");
-  if (tables.created()) {
+  if (is_created(tables)) {
     const ClusterId cluster = tables.settings().settings.cluster;
     if (cluster == operation.cluster) return Done{};
     return fail(Code::kExists, "this is cluster {} already", cluster);
@@ -326,17 +328,17 @@ Response apply(Tables& tables, const EntryContext&, const SetNodeState& operatio
                 "{} has changed since it was looked at (at map version {}, after {}); look again",
                 node->name, node->changed, operation.seen);
   }
-  TRY_VOID(tables.change_map(
+  TRY_VOID(tables.store().change_map(
       [&](ClusterMap& map) { return map.set_state(operation.node, operation.state); }));
   if (operation.slow && operation.state != NodeState::kGone) {
-    TRY_VOID(tables.change_map(
+    TRY_VOID(tables.store().change_map(
         [&](ClusterMap& map) { return map.set_slow(operation.node, *operation.slow); }));
   }
   return Done{};
 }
 
 Response apply(Tables& tables, const EntryContext&, const SetNodeSpace& operation) {
-  TRY_VOID(tables.change_map([&](ClusterMap& map) {
+  TRY_VOID(tables.store().change_map([&](ClusterMap& map) {
     return map.set_space(operation.node, operation.capacity_bytes, operation.used_bytes);
   }));
   return Done{};

@@ -11,7 +11,9 @@
 #include "core/namespace/rules/cluster/cluster.h"
 #include "core/namespace/rules/encryption/key_ring.h"
 #include "core/namespace/rules/invariants.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/hidden_names.h"
+#include "core/namespace/store/row_check.h"
 #include "core/namespace/store/snapshots/old_rows.h"
 
 namespace dogfs::metadata {
@@ -28,7 +30,7 @@ bool holds_nothing(const Counters& counters) {
 
 // As far as it is done: by this replica, or again, when it was not there from the beginning.
 Result<ImportCheck*> check_so_far(Tables& tables, const SettingsRow& settings) {
-  auto& check = tables.import_check();
+  auto& check = tables.store().import_check();
   if (check == nullptr || check->steps() != settings.checked_steps) {
     check = std::make_shared<ImportCheck>();
   }
@@ -127,7 +129,7 @@ Result<> check_known_in_version(const Tables& tables, const key::Parsed& parsed,
     return fail(Code::kUnsupported,
                 "the export needs cluster version {}; first: dogfs admin upgrade",
                 kSnapshotsVersion);
-  if (tables.keeps_objects()) return {};
+  if (keeps_objects(tables)) return {};
   const auto file =
       parsed.tag == Tag::kFile ? decode<FileRow>(value) : fail(Code::kInvalid, "no file");
   const bool of_objects = parsed.tag == Tag::kVersionId ||
@@ -151,7 +153,7 @@ Result<> check_row(const Tables& tables, const ImportedRow& row) {
   TRY_VOID(check_tail(tables, *parsed, row));
   TRY_VOID(check_known_in_version(tables, *parsed, row.value));
   TRY_VOID(check_imported_encryption(tables, *parsed, row));
-  return Tables::check(*parsed, row.value);
+  return check_stored_row(*parsed, row.value);
 }
 
 // No primary of the old cluster may take another record: what took appends is to be sealed.
@@ -241,8 +243,8 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   // One that was cut off begins again: its rows are written over, and those of another export
   // would be found at the end.
   if (!row.importing) {
-    if (!holds_nothing(tables.counters()) || tables.packs() || tables.snapshots().any() ||
-        tables.counters().old_rows > 0) {
+    if (!holds_nothing(tables.unguarded().counters()) || tables.unguarded().usage().packs() ||
+        tables.local().snapshots().any() || tables.unguarded().counters().old_rows > 0) {
       return fail(Code::kPrecondition,
                   "the cluster already holds files or directories; import into a new one");
     }
@@ -271,7 +273,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   row.importing = true;
   row.imported = 0;
   row.checked_steps = 0;
-  tables.import_check().reset();
+  tables.store().import_check().reset();
   tables.put(row);
   return Done{};
 }
@@ -308,9 +310,9 @@ Response apply(Tables& tables, const EntryContext& entry, const ImportRows& oper
         "{} rows with {} bytes are too many at once; at most {} rows with {} bytes are allowed",
         operation.rows.size(), bytes, limits::kImportRowsMax, limits::kImportBytesMax);
   }
-  tables.import_check().reset();
+  tables.store().import_check().reset();
   for (const ImportedRow& row : operation.rows) {
-    const auto restored = tables.restore(row.key, sealing(row));
+    const auto restored = tables.store().restore(row.key, sealing(row));
     CHECK(restored.has_value(), "a checked row is refused: {}", restored.error());
   }
   SettingsRow settings = tables.settings();
@@ -335,8 +337,8 @@ Response apply(Tables& tables, const EntryContext& entry, const FinishImport& op
     tables.put(settings);
     return StepTaken{.entries = 0, .more = true};
   }
-  tables.finish_restore();
-  tables.import_check().reset();
+  tables.store().finish_restore();
+  tables.store().import_check().reset();
   settings.checked_steps = 0;
   settings.importing = false;
   tables.put(settings);

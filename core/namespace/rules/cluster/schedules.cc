@@ -18,7 +18,7 @@ Result<> check_may_schedule(const Asker* asker) {
 
 Result<Schedule> find_schedule(const Tables& tables, ScheduleKind kind, std::string_view name) {
   const std::string place = schedule_key(kind, name);
-  const auto bytes = tables.rows().find(place);
+  const auto bytes = tables.unguarded().tree().find(place);
   if (bytes) return decode_schedule(key::parse(place)->tail, *bytes);
   return fail(Code::kNotFound, "{} has no schedule; see: dogfs snapshot schedule", shown(name));
 }
@@ -49,7 +49,7 @@ void note_scheduled_run(Schedule& row, WallTime ended, const std::string& failur
 }
 
 Response store_schedule(Tables& tables, const Schedule& row) {
-  tables.put_row(schedule_key(row.kind, row.name), encode_schedule(row));
+  tables.store().put_row(schedule_key(row.kind, row.name), encode_schedule(row));
   return Done{};
 }
 
@@ -68,7 +68,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ScheduleSnapshot
 Response apply(Tables& tables, const EntryContext& entry, const RemoveSchedule& operation) {
   TRY_VOID(check_may_schedule(entry.asker));
   TRY_VOID(find_schedule(tables, operation.kind, operation.name));
-  tables.put_row(schedule_key(operation.kind, operation.name), std::nullopt);
+  tables.store().put_row(schedule_key(operation.kind, operation.name), std::nullopt);
   return Done{};
 }
 
@@ -91,7 +91,7 @@ Response apply(Tables& tables, const EntryContext& entry, const RecordBackupRun&
 std::vector<Schedule> stored_schedules(const Tables& tables) {
   const std::string prefix = key::of({.id = 0, .tag = Tag::kSchedule, .tail = {}});
   std::vector<Schedule> out;
-  for (Cursor at = tables.own_rows().seek(prefix); at.valid() && at.key().starts_with(prefix);
+  for (Cursor at = tables.local().tree().seek(prefix); at.valid() && at.key().starts_with(prefix);
        at.next())
     out.push_back(*decode_schedule(at.key().substr(prefix.size()), at.value()));
   return out;
@@ -100,7 +100,7 @@ std::vector<Schedule> stored_schedules(const Tables& tables) {
 Result<ScheduleListing> list_schedules(const Tables& tables, const Asker* asker) {
   TRY_VOID(check_may_schedule(asker));
   std::ignore = tables.slot(Slot(0));  // sends the query to the root group
-  if (!tables.owns_slot(Slot(0)))
+  if (!tables.local().owns_slot(Slot(0)))
     return fail(Code::kUnavailable, "only the root group has the schedules; try again");
   return ScheduleListing{stored_schedules(tables)};
 }

@@ -4,6 +4,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/cluster/preconditions.h"
+#include "core/namespace/store/access/session_rows.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -12,7 +13,7 @@ namespace {
 void acknowledge(Tables& tables, const Command& command, SessionRow& session) {
   if (command.acknowledged_below <= session.acknowledged_below) return;
   if (session.results > 0)
-    session.results -= tables.erase_results(command.client, command.acknowledged_below);
+    session.results -= erase_results(tables, command.client, command.acknowledged_below);
   session.acknowledged_below = command.acknowledged_below;
 }
 
@@ -26,7 +27,7 @@ void forget_settled(Tables& tables, const Command& command, SessionRow& session)
   for (const uint64_t number : command.route->unsettled) {
     const RequestId kept(number);
     if (kept < from || kept > command.request || number == UINT64_MAX) break;
-    session.results -= tables.erase_results(command.client, kept, from);
+    session.results -= erase_results(tables, command.client, kept, from);
     from = kept.next();
   }
   tables.put(command.client, session);
@@ -42,7 +43,8 @@ Response answer_once(Tables& tables, const Command& command, SessionRow& session
     tables.put(command.client, session);
   }
   if (session.results > 0) {
-    if (auto before = tables.result(command.client, command.request)) return *std::move(before);
+    if (auto before = tables.unguarded().result(command.client, command.request))
+      return *std::move(before);
   }
   if (session.results >= limits::kSessionResultsMax) {
     return fail(Code::kUnavailable,
@@ -53,7 +55,7 @@ Response answer_once(Tables& tables, const Command& command, SessionRow& session
   if (response ? std::holds_alternative<Unfinished>(*response)
                : response.error().is(Reason::kOutdatedClearance))
     return response;
-  tables.put(command.client, command.request, response);
+  put_result(tables, command.client, command.request, response);
   ++session.results;
   return response;
 }
@@ -67,11 +69,11 @@ bool serves(const SessionRow& session, const Command& command) {
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&) {
-  if (tables.sessions().size() >= limits::kSessionsMax) {
+  if (tables.unguarded().leases().sessions().size() >= limits::kSessionsMax) {
     return fail(Code::kUnavailable, "{} clients are connected, which is the most; try again later",
                 limits::kSessionsMax);
   }
-  const ClientId client = tables.new_client(entry.holder);
+  const ClientId client = new_client(tables, entry.holder);
   const SettingsRow& settings = tables.settings();
   const SessionRow session{.epoch = Epoch(entry.index.value),
                            .acknowledged_below = {},
@@ -84,19 +86,19 @@ Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&)
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const ExpireSession& operation) {
-  const auto session = tables.session(operation.client);
+  const auto session = tables.unguarded().leases().session(operation.client);
   if (!session) return fail(Code::kNotFound, "client {} has no session", operation.client);
   if (session->epoch != operation.epoch) {
     return fail(Code::kPrecondition, "the session of client {} is at epoch {}, not {}",
                 operation.client, session->epoch, operation.epoch);
   }
-  tables.expire_session(operation.client, entry.index);
+  expire_session(tables, operation.client, entry.index);
   return Done{};
 }
 
 Response apply_once(Tables& tables, const Command& command,
                     const std::function<Response()>& execute) {
-  const auto found = tables.session_for(command);
+  const auto found = session_for(tables, command);
   if (!found || !serves(*found, command)) {
     return fail(
         Code::kUnknown,
@@ -117,7 +119,7 @@ Response apply_once(Tables& tables, const Command& command,
   if (command.clearance) session.holder = command.clearance->holder;
   Response response = answer_once(tables, command, session, execute);
   if (std::holds_alternative<AnnounceMount>(command.operation)) {  // it writes this row itself
-    const SessionRow announced = *tables.session(command.client);
+    const SessionRow announced = *tables.unguarded().leases().session(command.client);
     session.evicted = announced.evicted;
     session.mount = announced.mount;
   }

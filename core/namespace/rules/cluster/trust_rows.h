@@ -15,7 +15,7 @@ class Tables;
 
 Response apply(Tables& tables, const EntryContext& entry, const ChangeTrust& operation);
 
-// How many changes were made.
+// The number of changes to the trust rows so far.
 uint64_t trust_version(const Tables& tables);
 std::map<std::string, std::string> trust_rows(const Tables& tables);
 

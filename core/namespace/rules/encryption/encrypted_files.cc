@@ -9,6 +9,7 @@
 #include "core/namespace/rules/objects/key_place.h"
 #include "core/namespace/rules/objects/request_checks.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -35,7 +36,7 @@ bool stays_in_encrypted_directory(const Tables& tables, const Rename& operation,
 
 // A hard link may lead to a plain file outside the tree.
 Result<> check_tree_is_encrypted(const Tables& tables, InodeId tree, std::string_view path) {
-  if (!tables.has_admission() || tables.layout(tree).encryption_key == "") return {};
+  if (!has_admission(tables) || tables.layout(tree).encryption_key == "") return {};
   const Use use = tables.use(tree);
   if (use.plain == 0 && use.links == 0) return {};
   return fail(Code::kPrecondition,

@@ -1,6 +1,7 @@
 #pragma once
-// The rules for encrypted files: where plain bytes may not go, and what cuts, joins and reads make
-// of segments. An empty plain file may go anywhere. Pure functions; only the row given is changed.
+// The rules for encrypted files: where plaintext may not be stored, and how truncation,
+// concatenation and reads treat a file's encrypted segments. An empty plain file may go anywhere.
+// Pure functions; only the row given is changed.
 
 #include <optional>
 #include <string_view>
@@ -11,20 +12,21 @@
 
 namespace dogfs::metadata {
 
-// As far as its directories exist, and whatever else would refuse the put.
+// Whether the existing directories of the put's path demand encryption. Checks nothing else.
 bool is_for_encrypted_directory(const Tables& tables, const PutInline& put);
 
-// The bytes of a put as its file counts them.
+// The plaintext length and the encrypted segments of the data of a put.
 struct PutBytes {
   uint64_t length = 0;
   std::vector<Segment> segments;
 };
-// kInvalid: no such key, or no segment has that size. plain_put_refused().
+// kInvalid: the key does not exist, or no encrypted segment can have that size. Plaintext for an
+// encrypted directory fails with plain_put_refused().
 Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
                               const std::optional<KeyReference>& key, uint64_t stored_bytes,
                               std::string_view path);
 
-// Each is kPrecondition if plain bytes would enter an encrypted directory.
+// These checks fail with kPrecondition if plaintext would enter an encrypted directory.
 Result<> check_encrypted_for(const LayoutInForce& layout, const FileRow& row,
                              std::string_view path);
 Result<> check_encrypted_move(const Tables& tables, const Rename& operation, const Resolved& from,
@@ -39,14 +41,15 @@ Result<> join_segments(FileRow& row, const FileRow& added);
 Result<> check_segment_count(const FileRow& row);
 // Cuts the segments to that plain length, and gives the stored length that goes with it.
 uint64_t cut_segments(FileRow& row, uint64_t length);
-// The invariant: the segments make up the stored bytes.
+// Whether the file's encrypted segments add up to its stored bytes, as they always must.
 bool segments_fit(const FileRow& row);
 
 std::optional<FileEncryption> encryption_of(const Tables& tables, const FileRow& row);
 
 // Of an encrypted file: the stored bytes that hold a range of plain bytes.
 PackedRange stored_range(const FileRow& row, PackedRange plain);
-// Gives the location the segments of its content and blocks; of an empty file the first.
+// Adds the segments that decrypt the location's content and blocks. An empty file gives its first
+// segment.
 void add_segments(const FileRow& row, FileLocation& location);
 
 }  // namespace dogfs::metadata

@@ -79,7 +79,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ChangeKeyRing& o
   const uint64_t master = old.empty() ? 0 : old.front().master;
   if ((!keeps_all && !MUTANT("M250")) || operation.from_master != master)
     return fail(Code::kPrecondition, "the key ring was changed meanwhile; try again");
-  for (const RingKey& key : keys) tables.put(key);
+  for (const RingKey& key : keys) tables.store().write(key::ring_key(key.id), encode(key));
   return Done{};
 }
 

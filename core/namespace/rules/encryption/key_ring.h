@@ -13,13 +13,13 @@ namespace dogfs::metadata {
 
 std::vector<RingKey> key_ring(const Tables& tables);
 
-// The newest version. kNotFound.
+// The newest version of the named key; kNotFound if the ring has no such key.
 Result<RingKey> current_key(const Tables& tables, std::string_view name);
 
 // The key that new objects of the bucket get; empty: none.
 std::string bucket_key_name(const Tables& tables, InodeId bucket);
 
-// kUnsupported: the row speaks of encryption, and the cluster's version does not.
+// kUnsupported: the imported row uses encryption, which the cluster version does not have yet.
 Result<> check_imported_encryption(const Tables& tables, const key::Parsed& parsed,
                                    const ImportedRow& row);
 

@@ -13,11 +13,11 @@ namespace dogfs::metadata {
 
 struct RewrittenFile {
   Version old;
-  LayoutInForce layout;  // of its directory
+  LayoutInForce layout;  // of the file's directory
 };
 
-// By its path, or as a version of an object. kPrecondition: the file was changed, or is being
-// appended to; kDenied; the errors of file_place().
+// Finds the file to rewrite, by its path or as a version of an object. kPrecondition: the file was
+// changed, or is being appended to. Also kDenied, and the errors of file_place().
 Result<RewrittenFile> find_rewritten(const Tables& tables, const EntryContext& entry,
                                      const PlaceWanted& wanted,
                                      const std::optional<ObjectWrite>& object);

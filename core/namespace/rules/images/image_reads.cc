@@ -69,8 +69,8 @@ void add_directory_image(const Tables& tables, InodeId id, bool exact, ImageFoun
                  .modified = row.modified,
                  .layout = row.layout(),
                  .quota = row.quota};
-  if (!tables.serves_mounts() || found.dormant) return;
-  found.partial = !exact && !tables.owns_slot(slot_of(id));
+  if (!tables.settings().serves_mounts || found.dormant) return;
+  found.partial = !exact && !tables.local().owns_slot(slot_of(id));
   if (const auto times = found.partial ? std::nullopt : tables.times(id)) {
     found.image.changed = times->changed;
     found.image.names_modified = times->modified;
@@ -114,7 +114,7 @@ void add_file_image(const Tables& tables, Version version, placement::Policy usu
 
 // Without `exact` it reads no row that may lie in another group.
 ImageFound image_of_entry(const Tables& tables, const ImagedDirectory& directory,
-                          const Tables::Entry& entry, bool exact) {
+                          const NamedDentry& entry, bool exact) {
   ImageFound found{.name = std::string(visible_name(entry.name)),
                    .sequence = is_version_name(entry.name) ? sequence_in(entry.name) : 0,
                    .dormant = entry.name.starts_with(kDormantSign)};

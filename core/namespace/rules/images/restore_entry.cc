@@ -24,6 +24,8 @@
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/id_allocation.h"
+#include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
 #include "core/placement/placement.h"
 
@@ -87,13 +89,14 @@ Response restore_directory(Tables& tables, const EntryContext& entry,
   if (row.parent == kRootDirectory)
     keep_bucket_labels(tables, id, old.attributes.labels, row.attributes.labels);
   // Otherwise the directory would be a second null version of its key.
-  if (row.parent && row.parent != kRootDirectory && tables.version_id(id, kLastPiece, kNullVersion))
+  if (row.parent && row.parent != kRootDirectory &&
+      find_version_id(tables, id, kLastPiece, kNullVersion))
     set_label(row.attributes.labels, LabelKind::kXattr, kImpliedLabel, "");
   row.modified = image.modified;
   row.set_layout(image.layout);
   if (row != old) tables.put(id, row);
   if (tables.dentry(id, kOwnObject)) note_own_object(tables, id, kOwnObject);
-  if (tables.serves_mounts())
+  if (tables.settings().serves_mounts)
     tables.put(id, TimesRow{image.names_modified.value_or(image.modified),
                             image.changed.value_or(image.modified)});
   if (row.quota == image.quota) return Done{};
@@ -147,14 +150,14 @@ Response restore_link(Tables& tables, const EntryContext& entry, const RestoreEn
   TRY_VOID(check_room(tables, place, operation.path));
   TRY_VOID(check_growth(tables, place, 0));
 
-  const FileHandle link = tables.new_file(place.parent(), place.name);
+  const FileHandle link = allocate_file(tables, place.parent(), place.name);
   FileRow name = published_row(tables, entry, place.layout, {}, {});
   name.posix.place = {place.parent(), std::string(place.name)};
   tables.put(link, name);
   if (!row.posix.place) row.posix.place = {first.parent(), std::string(first.name)};
   row.posix.links.push_back(link);
   tables.put(file, row);
-  tables.update_links(file, row);
+  update_links(tables, file, row);
   if (place.entry) drop_for_restore(tables, entry, place.parent(), place.name, *place.entry);
   place.entry.reset();
   link_file(tables, entry, place, link);

@@ -15,6 +15,8 @@
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -30,7 +32,7 @@ Result<RestoredPlace> RestoredPlace::find(const Tables& tables, const EntryConte
   out.attributes_ = std::move(attributes);
   out.key_ = versioned_place(tables, restored.path);
   TRY_VOID(out.find_name(tables, entry));
-  if (!tables.has_inodes(slot_of(out.home_), kImageHolesMax))
+  if (!tables.local().groups().has_inodes(slot_of(out.home_), kImageHolesMax))
     return fail(Code::kTooLarge, "the directory of {} has used up its file numbers",
                 shown(restored.path));
   if (out.current_ && !out.mirrors() && !out.attributes_.mode)
@@ -66,7 +68,7 @@ Result<> RestoredPlace::find_name(const Tables& tables, const EntryContext& entr
 
 Result<> RestoredPlace::find_among_versions(const Tables& tables) {
   TRY_VOID(check_ids_left(tables, *key_));
-  if (tables.old_versions(key_->bucket()))
+  if (find_old_versions(tables, key_->bucket()))
     return fail(Code::kUnavailable,
                 "the versions in the bucket of {} are being upgraded; try again",
                 shown(restored_->path));
@@ -75,7 +77,7 @@ Result<> RestoredPlace::find_among_versions(const Tables& tables) {
   // A directory that somebody made is the null version of its own key, unless a file hides that.
   if (twin && twin->is_directory()) twin.reset();
   if (restored_->sequence != 0 && id_ == kNullVersion && key_->parent() &&
-      home_of(tables, *key_).directory_counts && !tables.implied(key_->parent()))
+      home_of(tables, *key_).directory_counts && !tables.traits(key_->parent()).implied)
     return fail(Code::kExists, "{} already has the version null", shown(restored_->path));
   if (mirrors()) {
     replaced_ = std::move(twin);
@@ -134,7 +136,7 @@ Result<> RestoredPlace::check_growth(const Tables& tables, const EntryContext& e
     TRY(lost, check_new_version(tables, entry, *key_));
     growth.less = lost;
   }
-  return tables.any_quota() ? check_quota(tables, home_, growth) : Result<>();
+  return any_quota(tables) ? check_quota(tables, home_, growth) : Result<>();
 }
 
 void RestoredPlace::prepare(Tables& tables, const EntryContext& entry) {
@@ -175,7 +177,8 @@ void RestoredPlace::link_version(Tables& tables, FileHandle file) {
   uint64_t sequence = restored_->sequence;
   const std::string name = version_name(name_, sequence);
   if (const auto other = tables.dentry(home_, name)) {
-    const uint64_t unused = sequence_in(tables.first_version(home_, name_, UINT64_MAX)->name) + 1;
+    const uint64_t unused =
+        sequence_in(find_noncurrent(tables, home_, name_, UINT64_MAX)->name) + 1;
     if (mirrors()) {
       unlink_name(tables, home_, name, *other);
       link_noncurrent(tables, *key_, *other, Version{.row = *tables.file(other->file())}.id(),

@@ -83,7 +83,8 @@ Result<> check_image(const Tables& tables, const RestoreEntry& restored) {
   if (!has_sound_holes(image) || !has_sound_segments(image) || !has_sound_type(image) ||
       !has_sound_version(restored) || !is_utf8(restored.fingerprint))
     return fail(Code::kInvalid, "the image of {} contradicts itself", shown(restored.path));
-  if (tables.serves_mounts() || !(image.needs_mounts() || restored.step == RestoreStep::kLink))
+  if (tables.settings().serves_mounts ||
+      !(image.needs_mounts() || restored.step == RestoreStep::kLink))
     return {};
   return fail(Code::kPrecondition, "{} needs a cluster that serves mounts", shown(restored.path));
 }
@@ -133,7 +134,7 @@ void drop_for_restore(Tables& tables, const EntryContext& entry, InodeId directo
   if (!row) return;
   row->posix.changed = before.posix.changed;
   tables.put(file, *row);
-  tables.update_links(file, *row);
+  update_links(tables, file, *row);
 }
 
 void keep_lock(const Labels& old, RestoreMode mode, Labels& labels) {

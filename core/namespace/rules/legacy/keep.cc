@@ -7,6 +7,7 @@
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/tree/files.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -77,7 +78,7 @@ Response remove_and_keep(Tables& tables, const EntryContext& entry, const Remove
   TRY_VOID(check_may_move(tables, entry, target.entry, operation.path,
                           kept ? operation.keep->directory : ""));
   TRY(place, former_directory(tables, entry, *operation.keep));
-  if (!tables.has_inodes(slot_of(place))) {
+  if (!tables.local().groups().has_inodes(slot_of(place))) {
     return fail(Code::kTooLarge, "the directory {} has used up its file numbers",
                 shown(operation.keep->directory));
   }
@@ -94,7 +95,7 @@ Response remove_and_keep(Tables& tables, const EntryContext& entry, const Remove
   if (!operation.keep->marker.empty()) {
     attributes.labels.push_back(mark_version(kVersionLabel, operation.keep->marker));
   }
-  const FileHandle marker{place, tables.new_inode(slot_of(place))};
+  const FileHandle marker{place, allocate_inode(tables, slot_of(place))};
   tables.put(marker, published_row(tables, entry, target.layout, attributes, {}));
   tables.put(place, former_name(entry, 'a'),
              {.kind = EntryKind::kFile, .id = marker.file, .home = marker.home});

@@ -7,6 +7,8 @@
 #include "core/namespace/rules/legacy/legacy.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/tree/directories.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -38,7 +40,7 @@ void remove_empty_directories(Tables& tables, const OldWay& way) {
 
 // Rescues a file that is not a version: it gets a name at the top of the bucket.
 void set_aside(Tables& tables, const EntryContext& entry, const OldWay& way,
-               const Tables::Entry& leftover) {
+               const NamedDentry& leftover) {
   const std::string name = fmt::format("{}-{:x}", kLeftOver, leftover.dentry.id.value);
   KeyPlace place = place_of(tables, way.directories.front(), {name});
   FileRow row = *tables.file(leftover.dentry.file());
@@ -49,8 +51,8 @@ void set_aside(Tables& tables, const EntryContext& entry, const OldWay& way,
 }
 
 std::optional<InodeId> bucket_with_old_versions(const Tables& tables) {
-  if (!tables.keeps_objects()) return std::nullopt;
-  for (const InodeId bucket : tables.old_version_holders())
+  if (!keeps_objects(tables)) return std::nullopt;
+  for (const InodeId bucket : tables.backlog().old_version_holders)
     if (tables.bucket(bucket).versioning != Versioning::kNever) return bucket;
   return std::nullopt;
 }
@@ -134,11 +136,11 @@ uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& 
 }
 
 bool old_versions_pending(const Tables& tables) {
-  return bucket_with_old_versions(tables) || tables.bucket_to_settle();
+  return bucket_with_old_versions(tables) || tables.local().bucket_to_settle();
 }
 
 Result<> check_not_in_old_versions(const Tables& tables, std::string_view path) {
-  if (!tables.keeps_objects() || !path.contains(kOldVersions)) return {};
+  if (!keeps_objects(tables) || !path.contains(kOldVersions)) return {};
   const auto names = parse_path(path);
   if (!names || names->size() < 2 || (*names)[1] != kOldVersions) return {};
   const auto bucket = tables.dentry(kRootDirectory, names->front());
@@ -158,8 +160,8 @@ Response apply(Tables& tables, const EntryContext& entry, const MoveVersions& op
   auto bucket = bucket_with_old_versions(tables);
   for (; bucket && moved < operation.limit; bucket = bucket_with_old_versions(tables))
     moved += move_first(tables, entry, *bucket);
-  if (const auto settled = moved == 0 ? tables.bucket_to_settle() : std::nullopt)
-    tables.settle_bucket(*settled);
+  if (const auto settled = moved == 0 ? tables.local().bucket_to_settle() : std::nullopt)
+    settle_bucket(tables, *settled);
   return StepTaken{.entries = moved, .more = bucket.has_value()};
 }
 

@@ -78,7 +78,7 @@ Response apply(Tables& tables, const EntryContext& entry, const DeleteBucket& op
   const Use use = tables.use(bucket.id);
   uint64_t of_uploads = 0;
   for (const DentryRow& uploads : uploads_directories(tables, bucket.id))
-    of_uploads += tables.use_of(uploads).keys;
+    of_uploads += use_of(tables, uploads).keys;
   const bool has_versions = use.versions > 0 && !MUTANT("M180");
   if (has_versions || use.keys > of_uploads) return refused(ObjectOutcome::kBucketNotEmpty);
   const std::string& name = operation.bucket.name;

@@ -6,6 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/namespace/api/objects/bucket_settings.h"
 #include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -43,7 +44,7 @@ KeyHome home_of(const Tables& tables, const KeyPlace& place) {
               .directory_counts = place.name() == kLastPiece && names.size() > 1 &&
                                   !names[names.size() - 2].starts_with(kReservedName)};
   if (!place.keeps_versions()) return out;
-  const auto top = tables.old_versions(place.bucket());
+  const auto top = find_old_versions(tables, place.bucket());
   InodeId old = top && top->kind == EntryKind::kDirectory ? top->id : InodeId();
   for (const std::string& name : names) old = directory_named(tables, old, name);
   out.old_versions = directory_named(tables, old, kOwnObject);
@@ -82,7 +83,7 @@ uint64_t sequence_of_id(std::string_view id) {
   return id_of_sequence(sequence) == id ? sequence : 0;
 }
 
-Version History::read(Version::Kind kind, InodeId directory, Tables::Entry entry) const {
+Version History::read(Version::Kind kind, InodeId directory, NamedDentry entry) const {
   auto row = tables_.file(entry.dentry.file());
   CHECK(row.has_value(), "file {} has a name and no row", entry.dentry.id);
   return {kind, directory, std::move(entry.name), std::move(entry.dentry), *std::move(row)};
@@ -92,7 +93,7 @@ std::optional<Version> History::current() const {
   if (!home_.directory) return std::nullopt;
   const auto named = tables_.dentry(home_.directory, home_.name);
   if (!named) {
-    if (!home_.directory_counts || tables_.implied(home_.directory)) return std::nullopt;
+    if (!home_.directory_counts || tables_.traits(home_.directory).implied) return std::nullopt;
     return directory_as_object(tables_, home_.directory);
   }
   if (named->kind == EntryKind::kFile)
@@ -111,7 +112,7 @@ std::optional<Version> History::latest() const {
 
 std::optional<Version> History::noncurrent_from(uint64_t sequence) const {
   if (!home_.directory) return std::nullopt;
-  auto entry = tables_.first_version(home_.directory, home_.name, sequence);
+  auto entry = find_noncurrent(tables_, home_.directory, home_.name, sequence);
   if (!entry) return std::nullopt;
   return read(Version::Kind::kNoncurrent, home_.directory, *std::move(entry));
 }
@@ -144,7 +145,7 @@ std::optional<Version> History::find(std::string_view id) const {
     while (version && version->id() != id) version = old_after(version->name);
     return version;
   }
-  const auto indexed = tables_.version_id(home_.directory, home_.name, id);
+  const auto indexed = find_version_id(tables_, home_.directory, home_.name, id);
   version = noncurrent_from(indexed ? indexed->sequence : sequence_of_id(id));
   if (!version || version->id() != id) return std::nullopt;
   return version;

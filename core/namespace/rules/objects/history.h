@@ -35,11 +35,11 @@ struct Version {
   std::string id() const;
   std::string etag() const;
   FileVersion file_version() const { return {row.identity(dentry.file()).file, row.changes}; }
-  // Of a further name of a file: the same version under the file's first name.
+  // If this version is a hard link: the same version under the file's first name.
   Version followed(const Tables& tables) const;
 };
 
-// The id of the version with this sequence, and back; 0 for ids of another form.
+// Convert between a version's sequence number and its id. An id of another form gives 0.
 std::string id_of_sequence(uint64_t sequence);
 uint64_t sequence_of_id(std::string_view id);
 
@@ -64,7 +64,7 @@ class History {
   std::optional<Version> first_behind(std::string_view id) const;
 
  private:
-  Version read(Version::Kind kind, InodeId directory, Tables::Entry entry) const;
+  Version read(Version::Kind kind, InodeId directory, NamedDentry entry) const;
   std::optional<Version> noncurrent_from(uint64_t sequence) const;
   std::optional<Version> old_after(std::string_view name) const;
 

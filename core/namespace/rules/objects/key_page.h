@@ -49,7 +49,7 @@ class KeyPage {
   }
   size_t size() const { return count_; }
   bool is_full() const { return count_ == limit_ || bytes_ >= limits::kListedBytesMax; }
-  // False when the page is full.
+  // Counts one more entry for the page. False when the page is full.
   bool takes(const std::string& key, const std::string& id, size_t label_bytes) {
     out.more = is_full();
     if (out.more) return false;

@@ -7,6 +7,8 @@
 #include "core/namespace/rules/objects/object_names.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/permissions.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -24,7 +26,7 @@ DirectoryRow implied_row(InodeId parent, WallTime modified, const Asker* asker) 
 // Whether the directory may go with its last key. A quota, a layout, a mode or a user's extended
 // attribute keeps it, and so does an ACL that it has not inherited.
 bool is_only_for_keys(const Tables& tables, InodeId directory) {
-  if (!tables.implied(directory)) return false;
+  if (!tables.traits(directory).implied) return false;
   const DirectoryRow row = *tables.directory(directory);
   const auto of_user = [](const Label& label) {
     return label.kind == LabelKind::kXattr && !label.name.starts_with("s3.");
@@ -35,7 +37,7 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
                             row.attributes.mode != inherited.mode ||
                             row.attributes.protection != inherited.protection ||
                             std::ranges::any_of(row.attributes.labels, of_user);
-  if (tables.has_admission() && has_label(row.attributes.labels, kGivenLabel)) return false;
+  if (has_admission(tables) && has_label(row.attributes.labels, kGivenLabel)) return false;
   return !has_settings || MUTANT("M170");
 }
 
@@ -43,11 +45,11 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
 // the first of the group's names may have been erased.
 bool has_name_in_this_group(const Tables& tables, InodeId directory) {
   if (tables.settings().settings.cluster_version < kAgingVersion ||
-      !tables.has_own_stripe(directory))
+      !tables.local().groups().is_striped(directory))
     return false;
   std::string from;
   for (int tries = 0; tries < 3; ++tries) {
-    const auto own = tables.first_own_entry(directory, from);
+    const auto own = tables.local().first_own_entry(directory, from);
     if (!own || is_hidden_name(own->name)) return false;
     if (own->name != kOwnObject && tables.dentry(directory, own->name)) return true;
     from = own->name + '\0';
@@ -96,7 +98,7 @@ KeyPlace place_of(const Tables& tables, InodeId bucket, std::vector<std::string>
 
 std::optional<KeyPlace> versioned_place(const Tables& tables, std::string_view path,
                                         bool directory) {
-  if (!tables.keeps_objects() || !tables.any_versioning()) return std::nullopt;
+  if (!keeps_objects(tables) || !any_versioning(tables)) return std::nullopt;
   const auto parsed = parse_path(path);
   if (!parsed || parsed->size() < 2 || !may_be_bucket(parsed->front())) return std::nullopt;
   const auto bucket = tables.dentry(kRootDirectory, parsed->front());
@@ -119,7 +121,9 @@ LayoutInForce layout_at(const Tables& tables, const KeyPlace& place) {
 // One entry needs ids for at most a copy, a delete marker, a new file and some directories.
 Result<> check_ids_left(const Tables& tables, const KeyPlace& place) {
   constexpr uint64_t kIdsMax = 2 * limits::kJoinedFilesMax + limits::kPathDepthMax;
-  const auto has_ids = [&](InodeId id) { return tables.has_inodes(slot_of(id), kIdsMax); };
+  const auto has_ids = [&](InodeId id) {
+    return tables.local().groups().has_inodes(slot_of(id), kIdsMax);
+  };
   if (std::ranges::all_of(place.directories, has_ids)) return {};
   return fail(Code::kTooLarge, "the directory of {} has used up its file numbers; use another key",
               shown(place.name()));
@@ -132,7 +136,7 @@ void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
     if (place.live < place.directories.size())
       tables.erase_dentry(parent, dormant_name(name));
     else
-      place.directories.push_back(tables.new_directory(parent, name));
+      place.directories.push_back(allocate_directory(tables, parent, name));
     const InodeId id = place.directories[place.live];
     const auto file = tables.dentry(parent, name);
     if (file) tables.erase_dentry(parent, name);
@@ -153,7 +157,8 @@ void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
 void make_dormant_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
   while (!place.parent()) {
     const InodeId parent = place.directories.back();
-    const InodeId id = tables.new_directory(parent, place.names[place.directories.size() - 1]);
+    const InodeId id =
+        allocate_directory(tables, parent, place.names[place.directories.size() - 1]);
     tables.put(id, implied_row(parent, entry.wall, nullptr));
     tables.put(parent, dormant_name(place.names[place.directories.size() - 1]),
                name_of_directory(id));

@@ -14,7 +14,8 @@
 
 namespace dogfs::metadata {
 
-// On an implied directory that was given another owner or group, and so outlasts its keys.
+// This label marks an implied directory whose owner or group was changed. Such a directory stays
+// when its last key is deleted.
 inline constexpr std::string_view kGivenLabel = "s3.given";
 
 struct KeyPlace {
@@ -41,17 +42,17 @@ std::optional<KeyPlace> versioned_place(const Tables& tables, std::string_view p
                                         bool directory = false);
 // The layout that a new object of this key gets.
 LayoutInForce layout_at(const Tables& tables, const KeyPlace& place);
-// kTooLarge if a directory on the way has too few ids left.
+// kTooLarge if the slot of a directory on the key's path has too few unused ids.
 Result<> check_ids_left(const Tables& tables, const KeyPlace& place);
 
-// Makes or wakes all directories on the way. A file in the way goes into the directory that takes
-// its name.
+// Creates the missing directories of the key's path, and makes dormant directories visible. A file
+// that has a directory's name moves into that directory.
 void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place);
-// Makes the missing directories dormant, for a noncurrent version. No path changes.
+// Creates the missing directories as dormant (hidden) directories, for a noncurrent version.
 void make_dormant_way(Tables& tables, const EntryContext& entry, KeyPlace& place);
 // Removes a directory without visible names, or makes it dormant if it still holds versions.
 void put_away(Tables& tables, InodeId parent, std::string_view name, InodeId directory);
-// Puts away the directories on the way that no key and no setting needs any more.
+// Calls put_away() for each directory of the key's path that no key and no setting needs.
 void prune(Tables& tables, KeyPlace place);
 
 }  // namespace dogfs::metadata

@@ -2,6 +2,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -19,7 +20,7 @@ KeyWalk::KeyWalk(const Tables& tables, InodeId bucket, bool versions)
     : tables_(tables), versions_(versions) {
   ahead_.emplace(std::pair("", Kind::kDirectory), Ahead{.directory = bucket});
   const bool kept = versions && tables.bucket(bucket).versioning != Versioning::kNever;
-  if (const auto old = kept ? tables.old_versions(bucket) : std::nullopt)
+  if (const auto old = kept ? find_old_versions(tables, bucket) : std::nullopt)
     ahead_.emplace(std::pair("", Kind::kDirectory), Ahead{.directory = old->id, .old = true});
 }
 
@@ -58,7 +59,7 @@ void KeyWalk::enter(const Ahead& directory) {
     itself.entry.name = kLastPiece;
     ahead_.emplace(std::pair(directory.base, Kind::kKey), std::move(itself));
   }
-  const bool hidden = versions_ && tables_.holding(directory.directory).versions;
+  const bool hidden = versions_ && objects_below(tables_, directory.directory).versions;
   const auto reserved = tables_.first_entry(directory.directory, kReservedName);
   const bool pieces = hidden || (reserved && reserved->name.starts_with(kReservedName));
   for (const std::string_view sign : {std::string_view(), kDormantSign, kVersionSign}) {
@@ -109,11 +110,11 @@ void KeyWalk::go_on(Ahead stream, std::string from) {
 }
 
 bool KeyWalk::holds_keys(InodeId directory) const {
-  const Tables::Holding below = tables_.holding(directory);
-  return below.keys || (versions_ && below.versions) || !tables_.implied(directory);
+  const ObjectPresence below = objects_below(tables_, directory);
+  return below.keys || (versions_ && below.versions) || !tables_.traits(directory).implied;
 }
 
-void KeyWalk::add(const Ahead& stream, const Tables::Entry& entry) {
+void KeyWalk::add(const Ahead& stream, const NamedDentry& entry) {
   const std::string_view name = visible_name(entry.name);
   const NamePart part = part_of_key(name);
   std::string key = stream.base + part.text;
@@ -122,8 +123,8 @@ void KeyWalk::add(const Ahead& stream, const Tables::Entry& entry) {
     Ahead below{.directory = entry.dentry.id,
                 .base = part.continued ? key : key + '/',
                 .old = stream.old,
-                .directory_counts =
-                    !stream.old && stream.beginning.empty() && !tables_.implied(entry.dentry.id)};
+                .directory_counts = !stream.old && stream.beginning.empty() &&
+                                    !tables_.traits(entry.dentry.id).implied};
     ahead_.emplace(std::pair(below.base, Kind::kDirectory), below);
   }
   Ahead found{.directory = stream.directory, .old = stream.old, .entry = {std::string(name), {}}};

@@ -32,13 +32,13 @@ class KeyWalk {
   struct Ahead {
     InodeId directory;
     std::string base;  // the prefix of all keys in the directory
-    bool old = false;  // it lies in kOldVersions
+    bool old = false;  // the directory is below kOldVersions
     // A stream yields the names with one sign (store/hidden_names.h) and one prefix
     // (api/objects/key_path.h), which sort like their keys. `entry` is the stream's next name, or
     // the name of a key.
     std::string_view sign = {};
     std::string_view beginning = {};
-    Tables::Entry entry = {};
+    NamedDentry entry = {};
     bool directory_counts = false;
   };
 
@@ -46,7 +46,7 @@ class KeyWalk {
   void add_shorter_names(const Ahead& stream);
   std::string first_wanted(const Ahead& stream) const;
   void go_on(Ahead stream, std::string from);
-  void add(const Ahead& stream, const Tables::Entry& entry);
+  void add(const Ahead& stream, const NamedDentry& entry);
   bool holds_keys(InodeId directory) const;
   Candidate gather(std::string key, const Ahead& first);
 

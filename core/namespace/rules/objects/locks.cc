@@ -9,6 +9,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -92,7 +93,7 @@ Result<InodeAttributes> with_retention(const Tables& tables, const EntryContext&
   set_retention(asked.labels, retention);
   if (retention)
     TRY_VOID(
-        check_attributes(asked, tables.keeps_objects() ? kObjectLabelBounds : kFileLabelBounds));
+        check_attributes(asked, keeps_objects(tables) ? kObjectLabelBounds : kFileLabelBounds));
   return asked;
 }
 
@@ -102,14 +103,14 @@ Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
                         const std::optional<DentryRow>& target, std::string_view path,
                         bool bypass) {
   if (!target || !locks_hold(tables)) return {};
-  if (tables.has_admission() && target->kind == EntryKind::kDirectory &&
+  if (has_admission(tables) && target->kind == EntryKind::kDirectory &&
       tables.bucket(target->id).retention != RetentionMode::kNone &&
       tables.use(target->id).unfinished > 0)
     return fail(
         Code::kDenied,
         "{} holds locked files, whose retentions begin when they are closed, replaced or removed",
         shown(path));
-  if (!tables.any_lock()) return {};
+  if (!any_lock(tables)) return {};
   if (target->kind == EntryKind::kDirectory) {
     const uint64_t locked = tables.use(target->id).locked;
     if (locked == 0) return {};
@@ -166,7 +167,7 @@ Result<InodeAttributes> attributes_of_changed_file(const Tables& tables, const E
   for (const std::string_view name : {kVersionLabel, kMarkerLabel}) {
     const bool same = find_label(file.attributes.labels, LabelKind::kXattr, name) ==
                       find_label(asked.labels, LabelKind::kXattr, name);
-    if (same || !tables.keeps_objects()) continue;
+    if (same || !keeps_objects(tables)) continue;
     return fail(Code::kDenied, "the label {} of {} belongs to the cluster", name, shown(path));
   }
   if (counts_as_locked(file.attributes.labels) &&
@@ -190,7 +191,7 @@ InodeAttributes without_lock(const Tables& tables, InodeAttributes attributes) {
 void release_retentions(Tables& tables, const EntryContext& entry) {
   if (!locks_hold(tables)) return;
   std::vector<std::pair<FileHandle, InodeId>> due;
-  for (const auto& [end, directory] : tables.retentions()) {
+  for (const auto& [end, directory] : tables.backlog().retentions) {
     if (end.first > tables.settings().trash_clock || due.size() == kReleasesPerEntry) break;
     due.emplace_back(end.second, directory);
   }

@@ -17,6 +17,9 @@
 #include "core/namespace/rules/tree/directories.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
+#include "core/namespace/store/access/object_rows.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -86,7 +89,7 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
       return fail(Code::kInvalid, "part {} was changed outside S3; send it again", named.number);
     TRY_VOID(join_segments(out.row, part));
     // The directory's storage policy may have changed since the part was stored.
-    if (tables.has_admission() && !part.extents.empty() &&
+    if (has_admission(tables) && !part.extents.empty() &&
         (out.row.extents.empty() || part.policy.is_weaker_than(out.row.policy)))
       out.row.policy = part.policy;
     for (Extent extent : part.extents) {
@@ -124,8 +127,8 @@ InodeId find_upload(const Tables& tables, InodeId bucket, std::string_view key,
       check_name(upload) ? tables.dentry(bucket, uploads_name_of(tables, upload)) : std::nullopt;
   const auto found = uploads ? tables.dentry(uploads->id, upload) : std::nullopt;
   const bool known =
-      found && tables.is_multipart_upload(
-                   {.uploads = uploads->id, .key = std::string(key), .id = found->id});
+      found && is_multipart_upload(
+                   tables, {.uploads = uploads->id, .key = std::string(key), .id = found->id});
   return known ? found->id : InodeId();
 }
 
@@ -139,7 +142,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginMultipart& 
   const InodeId bucket = place.bucket();
   // The first name of the key that is no directory yet, or else its last, decides where it will
   // lie.
-  const auto number = tables.uploads_number(bucket, place.directories.back(),
+  const auto number = choose_uploads_number(tables, bucket, place.directories.back(),
                                             place.names[place.directories.size() - 1]);
   const std::string id = new_upload_id(tables, entry, operation.nonce, number);
   const std::string name = uploads_name_of(tables, id);
@@ -182,12 +185,12 @@ Response apply(Tables& tables, const EntryContext& entry, const CompleteMultipar
   TRY_VOID(to.check_growth(tables, entry, operation.length, upload));
   TRY_VOID(to.prepare(tables, entry));
 
-  const FileHandle file = tables.new_file(to.home(), to.name());
+  const FileHandle file = allocate_file(tables, to.home(), to.name());
   for (size_t i = 0; i < joined->parts.size(); ++i) {
     const auto& [part, extents] = joined->parts[i];
     hand_over(tables, extents, part.file, file);
     tables.erase_dentry(upload, part_name(operation.parts[i].number));
-    tables.erase_file(part);
+    tables.erase(key::file(part));
   }
   for (const Extent& extent : joined->row.extents)
     note_packed(tables, file, joined->row, extent.block);

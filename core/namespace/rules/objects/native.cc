@@ -12,6 +12,8 @@
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -48,7 +50,7 @@ Response make_directories(Tables& tables, const EntryContext& entry, const MakeD
     place = place_of(tables, last.bucket(), std::move(names));
     make_way(tables, entry, place);
     if (place.names[place.names.size() - 2].starts_with(kReservedName)) continue;
-    const FileHandle file = tables.new_file(place.parent(), place.name());
+    const FileHandle file = allocate_file(tables, place.parent(), place.name());
     add_version(tables, entry, place,
                 {file, published_row(tables, entry, layout_at(tables, place), empty, {})});
   }
@@ -105,7 +107,7 @@ Response remove_file(Tables& tables, const EntryContext& entry, const Remove& op
 
 Result<> check_move_quota(const Tables& tables, const Resolved& from, const Resolved& to,
                           bool source_stays, const Use& lost) {
-  const Use moved = tables.use_of(*from.entry);
+  const Use moved = use_of(tables, *from.entry);
   if (source_stays) return check_quota(tables, to.parent(), {.more = moved, .less = lost});
   return check_quota_of_moves(tables, {{from.parent(), moved}}, to.parent(), lost);
 }
@@ -138,7 +140,7 @@ Response move_file(Tables& tables, const EntryContext& entry, const Rename& oper
   drop_foreign_acl(operation.from, operation.to, moved.row);
   forget_upload(operation.from, moved.row);
   moved.lockable = !moved.row.unsealed();
-  if (tables.has_admission())
+  if (has_admission(tables))
     moved.row.posix.writer = moved.lockable ? 0 : writer_of_appends(tables, to.parent());
   if (target) {
     add_version(tables, entry, *target, std::move(moved));
@@ -155,13 +157,13 @@ bool moves_with_versions(const Tables& tables, const KeyPlace& source, const Key
   const InodeId directory = source.parent();
   return source.bucket() == target.bucket() && !target.parent() &&
          tables.use(directory).locked == 0 && !tables.dentry(directory, kOwnObject) &&
-         !tables.old_version_holders().contains(source.bucket());
+         !tables.backlog().old_version_holders.contains(source.bucket());
 }
 
 }  // namespace
 
-bool is_directory_marker(const Tables& tables, const Tables::Entry& entry) {
-  if (entry.name != kLastPiece || entry.dentry.kind != EntryKind::kFile || !tables.keeps_objects())
+bool is_directory_marker(const Tables& tables, const NamedDentry& entry) {
+  if (entry.name != kLastPiece || entry.dentry.kind != EntryKind::kFile || !keeps_objects(tables))
     return false;
   return holds_no_bytes(*tables.file(entry.dentry.file()));
 }
@@ -189,7 +191,7 @@ std::optional<Response> make_versioned_directory(Tables& tables, const EntryCont
 Result<> check_removed_version(const Tables& tables, const Remove& operation,
                                const Resolved& target) {
   const bool directory = target.entry && target.entry->kind == EntryKind::kDirectory;
-  if (!directory || operation.version != FileVersion() || !tables.keeps_objects())
+  if (!directory || operation.version != FileVersion() || !keeps_objects(tables))
     return check_version(tables, target.entry, *operation.version, operation.path);
   const auto slash = versioned_place(tables, operation.path, true);
   if (!slash || !History(tables, *slash).current()) return {};
@@ -242,13 +244,13 @@ Result<ChangedFile> ChangedFile::find(const Tables& tables, const EntryContext& 
   out.directory_ = target.parent();
   out.name_ = target.name;
   if (!out.place_) {
-    if (tables.has_admission() && tables.serves_mounts())
+    if (has_admission(tables) && tables.settings().serves_mounts)
       if (const auto row = tables.file(target.entry->file()); is_frozen_by_links(tables, *row))
         TRY_VOID(check_ordinary_file(*row, path, "changed while a bucket keeps its versions"));
     TRY_VOID(check_unlocked(tables, entry, target.entry, path));
     return out;
   }
-  if (tables.serves_mounts())
+  if (tables.settings().serves_mounts)
     if (const auto row = tables.file(target.entry->file()); row->posix.is_linked())
       TRY_VOID(check_ordinary_file(*row, path, "changed in a bucket that keeps versions"));
   TRY_VOID(check_new_version(tables, entry, *out.place_));

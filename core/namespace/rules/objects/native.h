@@ -15,8 +15,8 @@ namespace dogfs::metadata {
 
 // Whether a listing of the directory is empty. Listings hide a directory marker.
 bool looks_empty(const Tables& tables, InodeId directory);
-bool is_directory_marker(const Tables& tables, const Tables::Entry& entry);
-// Such a file is a directory marker if its name is kLastPiece.
+bool is_directory_marker(const Tables& tables, const NamedDentry& entry);
+// Whether the file is empty. An empty file with the name kLastPiece is a directory marker.
 bool holds_no_bytes(const FileRow& row);
 
 // Checks the condition of a removal that names a version (Remove::version).

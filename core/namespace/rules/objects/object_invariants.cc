@@ -1,6 +1,7 @@
 #include "core/namespace/rules/objects/object_invariants.h"
 
 #include "core/namespace/rules/objects/history.h"
+#include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -9,7 +10,7 @@ namespace {
 Result<> check_dormant(const Tables& tables, InodeId parent, std::string_view name,
                        const DentryRow& dentry) {
   const auto live = tables.dentry(parent, visible_name(name));
-  const bool sound = dentry.kind == EntryKind::kDirectory && tables.implied(dentry.id) &&
+  const bool sound = dentry.kind == EntryKind::kDirectory && tables.traits(dentry.id).implied &&
                      !tables.next_entry(dentry.id, "") && tables.first_entry(dentry.id, "") &&
                      (!live || live->kind == EntryKind::kFile);
   if (sound) return {};
@@ -21,7 +22,7 @@ Result<> check_noncurrent(const Tables& tables, InodeId directory, std::string_v
   if (dentry.kind != EntryKind::kFile)
     return fail(Code::kCorrupt, "directory {} has the name of a version", dentry.id);
   const std::string id = Version{.row = *tables.file(dentry.file())}.id();
-  const auto indexed = tables.version_id(directory, visible_name(name), id);
+  const auto indexed = find_version_id(tables, directory, visible_name(name), id);
   if ((indexed ? indexed->sequence : sequence_of_id(id)) == sequence_in(name)) return {};
   return fail(Code::kCorrupt, "the id of version {} does not find it", dentry.id);
 }
@@ -56,7 +57,7 @@ Result<> check_object_row(const Tables& tables, const key::Parsed& key, std::str
 }
 
 Result<> check_object_rows(const Tables& tables) {
-  for (auto at = tables.rows().seek(""); at.valid(); at.next())
+  for (auto at = tables.local().tree().seek(""); at.valid(); at.next())
     TRY_VOID(check_object_row(tables, *key::parse(at.key()), at.value()));
   return {};
 }

@@ -19,6 +19,7 @@
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -124,7 +125,7 @@ Result<InodeId> check_move(const Tables& tables, const EntryContext& entry,
                 "only the current version of {} can be moved, and only to another key",
                 shown(operation.from.key));
   TRY_VOID(check_new_version(tables, entry, source.place));
-  if (tables.has_admission() && source.version->row.posix.is_linked()) return InodeId();
+  if (has_admission(tables) && source.version->row.posix.is_linked()) return InodeId();
   return stays(source.place, *source.version, "") ? InodeId() : source.version->directory;
 }
 
@@ -191,7 +192,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   TRY(attributes, to.attributes(tables, entry, std::move(asked), operation.move ? kOwn : kSource));
   TRY(leaves, operation.move ? check_move(tables, entry, operation, source) : InodeId());
   TRY_VOID(to.check_growth(tables, entry, version.row.length(), leaves));
-  if (!operation.steps && tables.bounds_object_copies())
+  if (!operation.steps && bounds_object_copies(tables))
     TRY_VOID(check_shared_at_once(version.row.extents.size()));
   if (!blocks.is_last_step()) {
     TRY_VOID(to.check_room(tables));
@@ -200,7 +201,7 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyObject& oper
   TRY_VOID(to.prepare(tables, entry));
   BlockCopy::Copied copy = blocks.finish(to.home(), to.name());
   // The original moves, because a mount may have it open and go on writing.
-  if (operation.move && tables.has_admission() && !version.is_directory() &&
+  if (operation.move && has_admission(tables) && !version.is_directory() &&
       !version.row.posix.is_linked()) {
     const KeyPlace from = place_of(tables, source.place.bucket(), source.place.names);
     NewVersion original = take_original(tables, entry, *History(tables, from).current(),

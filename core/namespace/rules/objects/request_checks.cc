@@ -5,6 +5,7 @@
 #include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/encryption/key_ring.h"
+#include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -55,7 +56,7 @@ uint64_t bucket_stamp(const Tables& tables, InodeId bucket) {
   uint64_t digest = tables.bucket(bucket).digest;
   if (const std::string key = bucket_key_name(tables, bucket); !key.empty())
     digest = Digest().add(digest).add(std::string_view(key)).value();
-  return digest << 2 | (tables.keeps_objects() ? 3 : 1);
+  return digest << 2 | (keeps_objects(tables) ? 3 : 1);
 }
 
 FoundBucket find_bucket(const Tables& tables, const BucketName& name) {

@@ -8,7 +8,7 @@
 
 namespace dogfs::metadata {
 
-// kDenied for a sender that names an asker, because POSIX modes say nothing about S3's rights.
+// kDenied if the request names a POSIX user, because POSIX modes say nothing about S3's rights.
 Result<> check_no_asker(const Asker* asker);
 
 struct FoundBucket {
@@ -22,7 +22,7 @@ struct FoundKey {
   ObjectOutcome outcome = ObjectOutcome::kDone;
   KeyPlace place = {};
 };
-// Fails for an invalid key.
+// Looks up the bucket and the directories of an object's key. Fails for an invalid key.
 Result<FoundKey> find_key(const Tables& tables, const ObjectName& name);
 
 // kStale unless `version` (absent: no object) is the version that `name.judged` demands.

@@ -8,6 +8,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/objects/locks.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -27,19 +28,19 @@ bool appends_have_paused(const EntryContext& entry, const FileRow& row) {
 }  // namespace
 
 bool is_retained_after_pause(const Tables& tables, const EntryContext& entry, const FileRow& row) {
-  return tables.has_admission() && retention_of(row.attributes.labels) &&
+  return has_admission(tables) && retention_of(row.attributes.labels) &&
          appends_have_paused(entry, row);
 }
 
 uint64_t writer_of_appends(const Tables& tables, InodeId directory) {
   const bool retains =
-      tables.has_admission() && bucket_above(tables, directory).retention != RetentionMode::kNone;
+      has_admission(tables) && bucket_above(tables, directory).retention != RetentionMode::kNone;
   return retains ? kAppendWriter : 0;
 }
 
 void finish_version(Tables& tables, const EntryContext& entry, InodeId directory, FileHandle file,
                     FileRow& row) {
-  if (!tables.has_admission() || row.posix.writer == 0) return;
+  if (!has_admission(tables) || row.posix.writer == 0) return;
   // Mutant M3002: a version that its mount does not close gets no retention.
   if (row.posix.writer == kAppendWriter || !MUTANT("M3002"))
     add_default_retention(tables, entry, bucket_above(tables, directory), row.attributes.labels);
@@ -49,7 +50,7 @@ void finish_version(Tables& tables, const EntryContext& entry, InodeId directory
 
 Result<> check_not_awaiting_retention(const Tables& tables, InodeId directory, const FileRow& row,
                                       std::string_view path, bool bypass) {
-  if (!tables.has_admission() || row.posix.writer == 0 || retention_of(row.attributes.labels))
+  if (!has_admission(tables) || row.posix.writer == 0 || retention_of(row.attributes.labels))
     return {};
   const RetentionMode mode = bucket_above(tables, directory).retention;
   if (mode == RetentionMode::kNone || (bypass && mode == RetentionMode::kGovernance)) return {};
@@ -60,21 +61,22 @@ Result<> check_not_awaiting_retention(const Tables& tables, InodeId directory, c
 
 void begin_awaited_retention(const Tables& tables, const EntryContext& entry, InodeId directory,
                              std::span<const LabelChange> changes, FileRow& row) {
-  if (tables.has_admission() && row.posix.writer != 0 &&
+  if (has_admission(tables) && row.posix.writer != 0 &&
       std::ranges::count(changes, kRetainLabel, &LabelChange::name) > 0)
     add_default_retention(tables, entry, bucket_above(tables, directory), row.attributes.labels);
 }
 
 std::optional<Duration> pause_of_unclaimed_version(const Tables& tables, FileHandle file) {
-  if (!tables.has_admission() || !tables.unfinished().contains(file)) return std::nullopt;
+  if (!has_admission(tables) || !tables.local().usage().unfinished().contains(file))
+    return std::nullopt;
   const FileRow row = *tables.file(file);
   if (!lacks_claim_of_writer(row)) return std::nullopt;
   return std::chrono::seconds(row.posix.writer == kAppendWriter ? kAppendPauseSeconds : 0);
 }
 
 void finish_if_abandoned(Tables& tables, const EntryContext& entry, FileHandle file) {
-  const auto named = tables.unfinished().find(file);
-  if (!tables.has_admission() || named == tables.unfinished().end()) return;
+  const auto named = tables.local().usage().unfinished().find(file);
+  if (!has_admission(tables) || named == tables.local().usage().unfinished().end()) return;
   auto row = tables.file(file);
   if (!row || !lacks_claim_of_writer(*row)) return;
   const WallTime changed = row->posix.changed.value_or(row->modified);

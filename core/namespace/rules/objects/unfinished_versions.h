@@ -13,11 +13,12 @@
 
 namespace dogfs::metadata {
 
-// The writer of a version that appends began under a default retention. Those of mounts are odd.
+// PosixRow::writer of a version that appends began under a default retention. Mounts use odd
+// numbers, so they cannot collide with it.
 inline constexpr uint64_t kAppendWriter = 4;
-// Appenders neither claim nor close a file. Their version is finished after this pause.
+// Appending clients never close a file, so their version is finished after this long a pause.
 inline constexpr int64_t kAppendPauseSeconds = 600;
-// Whether that has locked the file, so that an appender goes on in a new version.
+// Whether such a pause has started the file's retention, so that an append needs a new version.
 bool is_retained_after_pause(const Tables& tables, const EntryContext& entry, const FileRow& row);
 // kAppendWriter where the directory has a default retention; otherwise 0.
 uint64_t writer_of_appends(const Tables& tables, InodeId directory);
@@ -30,13 +31,13 @@ void finish_version(Tables& tables, const EntryContext& entry, InodeId directory
 Result<> check_not_awaiting_retention(const Tables& tables, InodeId directory, const FileRow& row,
                                       std::string_view path, bool bypass);
 
-// If `changes` ask for a retention, `row` first gets the one that it awaits, which they cannot
-// weaken.
+// If `changes` set a retention, `row` first gets the bucket's pending default retention, so that
+// the changes cannot weaken that default.
 void begin_awaited_retention(const Tables& tables, const EntryContext& entry, InodeId directory,
                              std::span<const LabelChange> changes, FileRow& row);
 
-// Present for an unfinished version whose writer may be gone. EndLingering finishes the version
-// after the time of a claim, and so much more.
+// For an unfinished version whose writer may be gone: how long EndLingering waits, beyond the lease
+// of an open file, before it finishes the version. Nothing for other files.
 std::optional<Duration> pause_of_unclaimed_version(const Tables& tables, FileHandle file);
 void finish_if_abandoned(Tables& tables, const EntryContext& entry, FileHandle file);
 

@@ -13,6 +13,7 @@
 #include "core/namespace/rules/objects/multipart.h"
 #include "core/namespace/rules/objects/object_reads.h"
 #include "core/namespace/rules/objects/request_checks.h"
+#include "core/namespace/store/access/object_rows.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -30,7 +31,7 @@ class UploadReader {
  public:
   UploadReader(const Tables& tables, InodeId bucket, const std::string& floor) : tables_(tables) {
     for (const DentryRow& uploads : uploads_directories(tables, bucket)) {
-      all_ = &tables.multipart_uploads(uploads.id);
+      all_ = &multipart_uploads(tables, uploads.id);
       add_head(uploads.id, floor);
     }
   }
@@ -74,7 +75,7 @@ class UploadReader {
     }
   }
 
-  std::string id_of(const Tables::MultipartUpload& upload, const Labels& labels) {
+  std::string id_of(const MultipartUpload& upload, const Labels& labels) {
     std::string id = find_label(labels, LabelKind::kXattr, kUploadLabel).value_or("");
     const auto named = id.empty() ? std::nullopt : tables_.dentry(upload.uploads, id);
     if (named && named->id == upload.id) return id;
@@ -83,8 +84,8 @@ class UploadReader {
   }
 
   const Tables& tables_;
-  const std::set<Tables::MultipartUpload>* all_ = nullptr;  // the same set for all directories
-  std::set<std::pair<std::string, InodeId>> heads_;         // the next key of each directory
+  const std::set<MultipartUpload>* all_ = nullptr;   // the same set for all directories
+  std::set<std::pair<std::string, InodeId>> heads_;  // the next key of each directory
   std::map<InodeId, std::string> names_;
 };
 

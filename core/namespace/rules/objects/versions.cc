@@ -13,6 +13,9 @@
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
+#include "core/namespace/store/access/object_rows.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -54,7 +57,7 @@ void make_implied_only(Tables& tables, InodeId directory) {
 // Unlinking a directory's object makes the directory implied, so that it is no object by itself.
 void unlink_current(Tables& tables, const KeyPlace& place, const Version& current) {
   if (!current.is_directory()) tables.erase_dentry(current.directory, current.name);
-  const bool made = place.name() == kLastPiece && !tables.implied(place.parent());
+  const bool made = place.name() == kLastPiece && !tables.traits(place.parent()).implied;
   if (made && place.names.size() > 1) make_implied_only(tables, place.parent());
 }
 
@@ -89,7 +92,7 @@ std::string unused_id(const Tables& tables, const EntryContext& entry, const His
 // A copy takes the version's name, so that no other name of the file leads to the version.
 void separate_from_links(Tables& tables, const EntryContext& entry, Version& version) {
   // Mutant M3003: a noncurrent version stays a hard link, and changes with its file.
-  if (!tables.has_admission() || !version.row.posix.is_linked() || MUTANT("M3003")) return;
+  if (!has_admission(tables) || !version.row.posix.is_linked() || MUTANT("M3003")) return;
   NewVersion copy = share_bytes(tables, version.followed(tables), version.directory, version.name);
   set_label(copy.row.attributes.labels, LabelKind::kHeader, kEtagLabel, version.etag());
   const FileHandle linked = version.dentry.file();
@@ -193,7 +196,7 @@ ObjectChanged add_delete_marker(Tables& tables, const EntryContext& entry, KeyPl
   if (place.keeps_versions()) make_dormant_way(tables, entry, place);
   id = retire_latest(tables, entry, place, std::move(id));
   if (!place.keeps_versions()) return {};
-  const FileHandle file = tables.new_file(place.parent(), place.name());
+  const FileHandle file = allocate_file(tables, place.parent(), place.name());
   InodeAttributes attributes{.labels = {{LabelKind::kXattr, std::string(kMarkerLabel), ""}}};
   set_version_id(attributes.labels, id);
   const Version marker{
@@ -216,7 +219,7 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
 }
 
 NewVersion share_bytes(Tables& tables, const Version& source, InodeId home, std::string_view name) {
-  NewVersion out{.file = tables.new_file(home, name), .row = source.row};
+  NewVersion out{.file = allocate_file(tables, home, name), .row = source.row};
   FileRow& row = out.row;
   set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, source.etag());
   detach_copy(tables, row);
@@ -264,15 +267,15 @@ void link_noncurrent(Tables& tables, const KeyPlace& place, DentryRow dentry, st
                      uint64_t sequence) {
   tables.put(place.parent(), version_name(place.name(), sequence), dentry);
   if (sequence_of_id(id) != sequence)
-    tables.put(place.parent(), place.name(), id, VersionIdRow{sequence});
+    put_version_id(tables, place.parent(), place.name(), id, VersionIdRow{sequence});
 }
 
 void unlink_name(Tables& tables, InodeId directory, std::string_view name,
                  const DentryRow& dentry) {
   if (is_version_name(name)) {
     const std::string id = Version{.row = *tables.file(dentry.file())}.id();
-    if (tables.version_id(directory, visible_name(name), id))
-      tables.erase_version_id(directory, visible_name(name), id);
+    if (find_version_id(tables, directory, visible_name(name), id))
+      tables.erase(key::version_id(directory, visible_name(name), id));
   }
   tables.erase_dentry(directory, name);
 }

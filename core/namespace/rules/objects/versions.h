@@ -30,7 +30,7 @@ struct NewVersion {
 };
 ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
                           NewVersion version);
-// For the current version, whose bytes are being replaced. The null version stays what it is.
+// Gives the current version a new id because its bytes are replaced. The null version keeps its id.
 void renew_version_id(const Tables& tables, const EntryContext& entry, const KeyPlace& place,
                       Labels& labels);
 
@@ -44,7 +44,7 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
 // Replaces the current version, which must have no open block, by a copy. Returns the original
 // without its name, version id and lock, for the caller to change or move.
 NewVersion take_original(Tables& tables, const EntryContext& entry, const KeyPlace& place);
-// Likewise, with a copy that already shares the blocks.
+// As above, but the caller supplies the copy, which already shares the blocks.
 NewVersion take_original(Tables& tables, const EntryContext& entry, Version current,
                          NewVersion copy);
 // A new file in `home` with the bytes and the ETag of the source, whose row is not written yet.

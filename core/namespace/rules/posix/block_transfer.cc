@@ -63,7 +63,7 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
     if (is_split && !row.shared && !block.had.empty() && MUTANT("M500")) kept = {};
     // A copy out of a tree snapshot has to find the block's new holder.
     if (!row.shared && !block.had.empty() && kept.extents == 1 && !is_split &&
-        !tables.snapshots().any())
+        !tables.local().snapshots().any())
       continue;
     if (kept.extents > 0) add_referrers(tables, id, block, row);
     for (const auto& [holder, share] : block.had)

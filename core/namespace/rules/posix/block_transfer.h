@@ -1,8 +1,8 @@
 #pragma once
-// BlockTransfer: which rows had which blocks before an entry, and which have them after it. It then
-// brings the referrers in line: a block that changes hands whole needs no row, a block that is
-// split is counted like a block of a pack, and a block that nobody has is garbage. Lives in one log
-// entry.
+// BlockTransfer: records which rows refer to which blocks before and after a log entry, and then
+// updates the referrer rows. A block that moves whole to another file needs no referrer row. A
+// block that is split is counted like a block of a pack. A block without references becomes
+// garbage.
 
 #include <map>
 #include <span>
@@ -23,7 +23,7 @@ class BlockTransfer {
   // The holder keeps these blocks, which other rows may get, too.
   void lends(FileHandle holder, std::span<const Extent> extents);
 
-  // After all rows are written.
+  // Updates the referrer rows and releases unused blocks. Call it after all file rows are written.
   void settle(Tables& tables, const EntryContext& entry, Waste waste) const;
 
  private:

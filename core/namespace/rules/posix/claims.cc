@@ -9,6 +9,7 @@
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/pins.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -24,9 +25,9 @@ Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const
   if (!check_open_access(entry.asker, *row, Access::kWrite, name.opening.path))
     TRY_VOID(check_open_access(entry.asker, *row, Access::kRead, name.opening.path));
   const Slot slot = slot_of(name.file.file);
-  if (!has_room_for_lease(tables, LeaseKind::kClaim) || !tables.has_inodes(slot))
+  if (!has_room_for_lease(tables, LeaseKind::kClaim) || !tables.local().groups().has_inodes(slot))
     return obstructed(Obstacle::kTooManyLocks, "too many files are being written or held");
-  const FileHandle claim{name.file.home, tables.new_inode(slot)};
+  const FileHandle claim{name.file.home, allocate_inode(tables, slot)};
   tables.put(claim, FileRow{.state = FileState::kUpload,
                             .policy = row->policy,
                             .modified = entry.wall,
@@ -45,12 +46,13 @@ Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const
 InodeChanged renew_claims(const Tables& tables, const EntryContext& entry,
                           const std::vector<FileHandle>& claims) {
   for (const FileHandle claim : claims) {
-    if (claim != claims.front() && !tables.owns(claim.file))
+    if (claim != claims.front() && !tables.local().owns(claim.file))
       return {.obstacle = Obstacle::kOtherGroup, .claim = claim};
     const auto row = tables.file(claim);
     if (!row || row->epoch != kClaimEpoch || row->client != entry.client)
       return {.obstacle = Obstacle::kClaimLost, .claim = claim};
-    if (!tables.owns(claim.file)) return {.obstacle = Obstacle::kOtherGroup, .claim = claim};
+    if (!tables.local().owns(claim.file))
+      return {.obstacle = Obstacle::kOtherGroup, .claim = claim};
   }
   return {};
 }
@@ -161,7 +163,7 @@ Response apply(Tables& tables, const EntryContext& entry, const EndLingering& op
   for (const FileHandle file : operation.files) {
     finish_if_abandoned(tables, entry, file);
     // The group may have been split since its leader proposed this.
-    auto row = tables.owns(file.file) ? tables.file(file) : std::nullopt;
+    auto row = tables.local().owns(file.file) ? tables.file(file) : std::nullopt;
     if (!row || !row->posix.lingers) continue;
     row->posix.lingers = false;
     tables.put(file, *row);

@@ -1,6 +1,6 @@
 #pragma once
-// Claims, the locks that are held under them, and the removed files that linger until mounts have
-// had time to claim them (README.md).
+// The leases of mounts on open files (claims), the file locks held under these leases, and the
+// removed files that are kept until mounts have had time to take a lease (README.md).
 
 #include "core/namespace/api/posix/lock_ranges.h"
 #include "core/namespace/rules/entry_context.h"

@@ -14,14 +14,14 @@ TimesRow times_of_directory(const Tables& tables, InodeId directory) {
 void NameRecorder::set_times(const EntryContext& entry) {
   for (const InodeId directory : changes_.directories) {
     const bool exists = directory == kRootDirectory || tables_.parent(directory);
-    if (exists && tables_.has_names_at_home(directory))
+    if (exists && tables_.unguarded().groups().has_names_at_home(directory))
       tables_.put(directory, TimesRow{entry.wall, entry.wall});
   }
 }
 
 void note_directory_change(Tables& tables, const EntryContext& entry, InodeId directory,
                            std::optional<WallTime> modified) {
-  if (!tables.serves_mounts()) return;
+  if (!tables.settings().serves_mounts) return;
   const WallTime before = times_of_directory(tables, directory).modified;
   tables.put(directory, TimesRow{modified.value_or(before), entry.wall});
 }

@@ -1,7 +1,7 @@
 #pragma once
-// The times of directories, once mounts are enabled. They lie in a row of the directory's slot that
-// no other group holds a copy of, so that a new name needs no transaction. The names of a striped
-// directory lie in other slots, and mounts pass their times on (WriteInode::changed).
+// The times of directories, once mounts are enabled. They are stored in a row of the directory's
+// slot that no other group has a copy of, so that a new name needs no transaction. The names of a
+// striped directory are in other slots, so mounts report their times (WriteInode::changed).
 
 #include "core/namespace/rules/entry_context.h"
 #include "core/namespace/store/tables.h"
@@ -12,21 +12,21 @@ namespace dogfs::metadata {
 class NameRecorder {
  public:
   explicit NameRecorder(Tables& tables) : tables_(tables) {
-    if (tables_.serves_mounts()) tables_.record_names(&changes_);
+    if (tables_.settings().serves_mounts) tables_.record_names(&changes_);
   }
   ~NameRecorder() { tables_.record_names(nullptr); }
   NameRecorder(const NameRecorder&) = delete;
   NameRecorder& operator=(const NameRecorder&) = delete;
 
-  // The directories of those names were modified now.
+  // Sets the modification time of each directory in which a recorded name changed.
   void set_times(const EntryContext& entry);
 
  private:
   Tables& tables_;
-  Tables::NameChanges changes_;
+  NameChanges changes_;
 };
 
-// The directory's inode has changed now. Call it before its row gets another time.
+// Sets the directory's change time (ctime). Call it before its row gets another modification time.
 void note_directory_change(Tables& tables, const EntryContext& entry, InodeId directory,
                            std::optional<WallTime> modified);
 // A name in the directory changed at that time. A later change, such as utimensat(2), prevails.

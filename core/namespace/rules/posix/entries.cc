@@ -11,6 +11,7 @@
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/directories.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -22,7 +23,7 @@ InodeAttributes attributes_in(const Tables& tables, const EntryContext& entry, I
                               const CreateEntry& operation) {
   InodeAttributes out = operation.attributes;
   if (!out.accessed) out.accessed = entry.wall;
-  if (out.mode && !tables.has_default_acl(directory)) *out.mode &= ~(operation.umask & 0777);
+  if (out.mode && !has_default_acl(tables, directory)) *out.mode &= ~(operation.umask & 0777);
   const InodeAttributes above = tables.directory(directory)->attributes;
   if ((above.mode.value_or(0) & kSetGroupBit) == 0) return out;
   if (!above.group.empty()) out.group = above.group;
@@ -73,7 +74,7 @@ Result<InodeChanged> create_entry(Tables& tables, const EntryContext& entry,
   TRY_VOID(to.check_room(tables));
   TRY_VOID(to.check_growth(tables, entry, operation.target.size()));
   TRY_VOID(to.prepare(tables, entry));
-  const FileHandle file = tables.new_file(to.home(), to.name());
+  const FileHandle file = allocate_file(tables, to.home(), to.name());
   FileRow row = published_row(tables, entry, to.layout(), attributes, operation.modified);
   if (operation.type != FileType::kSymlink)
     inherit_acl(tables, found.place.parent(), EntryKind::kFile, row.attributes);
@@ -117,7 +118,7 @@ Result<InodeChanged> link_entry(Tables& tables, const EntryContext& entry,
   TRY_VOID(check_growth(tables, place, 0));
 
   const FileHandle file = operation.linked.file;
-  const FileHandle link = tables.new_file(place.parent(), place.name);
+  const FileHandle link = allocate_file(tables, place.parent(), place.name);
   FileRow& row = linked.row;
   FileRow name = published_row(tables, entry, place.layout, {}, {});
   name.posix.place = {place.parent(), std::string(place.name)};
@@ -126,7 +127,7 @@ Result<InodeChanged> link_entry(Tables& tables, const EntryContext& entry,
   row.posix.links.push_back(link);
   row.posix.changed = entry.wall;
   tables.put(file, row);
-  tables.update_links(file, row);
+  update_links(tables, file, row);
   link_file(tables, entry, place, link);
   return InodeChanged{.status = status_of(file, row)};
 }
@@ -167,7 +168,7 @@ void note_move(Tables& tables, const EntryContext& entry, const InodeStatus& mov
   FileRow row = *tables.file(moved.file);
   row.posix.changed = entry.wall;
   tables.put(moved.file, row);
-  tables.update_links(moved.file, row);
+  update_links(tables, moved.file, row);
 }
 
 Result<InodeChanged> move_entry(Tables& tables, const EntryContext& entry,
@@ -197,7 +198,7 @@ Result<InodeChanged> move_entry(Tables& tables, const EntryContext& entry,
 }  // namespace
 
 Response apply(Tables& tables, const EntryContext&, const EnableMounts&) {
-  if (tables.serves_mounts()) return Done{};
+  if (tables.settings().serves_mounts) return Done{};
   SettingsRow settings = tables.settings();
   settings.serves_mounts = true;
   tables.put(settings);

@@ -1,6 +1,6 @@
 #pragma once
-// The operations of mounts on names. Each finds the refusals that POSIX tells apart, and leaves the
-// change to the native operation, so that rights, quotas, the trash and versions apply as ever.
+// The operations of mounts on names. Each checks for the errors that POSIX distinguishes, and then
+// calls the native operation, so that rights, quotas, the trash and versions apply as usual.
 
 #include "core/namespace/rules/entry_context.h"
 #include "core/namespace/store/tables.h"

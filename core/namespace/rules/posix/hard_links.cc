@@ -8,7 +8,8 @@
 namespace dogfs::metadata {
 
 void follow_link(const Tables& tables, Resolved& place) {
-  if (!tables.serves_mounts() || !place.entry || place.entry->kind != EntryKind::kFile) return;
+  if (!tables.settings().serves_mounts || !place.entry || place.entry->kind != EntryKind::kFile)
+    return;
   const auto link = tables.file(place.entry->file())->posix.link;
   if (!link) return;
   place.entry->id = link->file.file;
@@ -35,8 +36,8 @@ bool survives_by_link(Tables& tables, const EntryContext& entry, FileHandle file
     name.home = file.home;
     tables.put(place.directory, place.name, name);
   }
-  tables.erase_file(link);
-  tables.update_links(file, row);
+  tables.erase(key::file(link));
+  update_links(tables, file, row);
   return true;
 }
 

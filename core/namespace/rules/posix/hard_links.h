@@ -8,8 +8,8 @@
 
 namespace dogfs::metadata {
 
-// If the entry is a further name of a file, it becomes the first name, and the last directory that
-// of the first name. For operations on the file, and not on its name.
+// If `place` is a hard link, redirects its entry and its last directory to the file's first name.
+// Operations on the file use it, and operations on the name do not.
 void follow_link(const Tables& tables, Resolved& place);
 
 // For a file that has just lost its name. True: it has another name, and nothing is to be dropped.

@@ -5,6 +5,7 @@
 #include "core/namespace/rules/posix/hard_links.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/admission.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/trash_names.h"
 
 namespace dogfs::metadata {
@@ -93,7 +94,7 @@ InodeStatus status_of(FileHandle file, const FileRow& row) {
 }
 
 InodeStatus status_of(const Tables& tables, InodeId directory, bool exact) {
-  const bool is_own = tables.owns(directory);
+  const bool is_own = tables.local().owns(directory);
   const auto times = is_own || exact ? tables.times(directory) : std::nullopt;
   const DirectoryRow row = *tables.directory(directory);
   InodeStatus out = status_with(row.attributes, row.modified);
@@ -103,15 +104,15 @@ InodeStatus status_of(const Tables& tables, InodeId directory, bool exact) {
     out.modified = times->modified;
     out.changed = times->changed;
   }
-  out.striped = tables.is_striped(directory);
-  const bool counted =
-      is_own && tables.has_names_at_home(directory) && tables.shown_snapshot() == nullptr;
-  out.links = counted ? 2 + tables.subdirectories(directory) : 1;
+  out.striped = tables.unguarded().groups().is_striped(directory);
+  const bool counted = is_own && tables.unguarded().groups().has_names_at_home(directory) &&
+                       tables.store().shown_snapshot() == nullptr;
+  out.links = counted ? 2 + tables.local().posix().subdirectories(directory) : 1;
   return out;
 }
 
 std::vector<InodeId> directories_from(const Tables& tables, InodeId directory) {
-  const uint64_t most = tables.levels_max();
+  const uint64_t most = tables.local().levels_max();
   std::vector<InodeId> out;
   for (; directory && out.size() <= most; directory = tables.parent(directory))
     out.push_back(directory);
@@ -129,9 +130,9 @@ WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow*
                                    ? layout_of_new_bytes(tables, directory, *row, all_names)
                                    : layout_in(tables, directory);
   WriteLayout out{.policy = layout.policy, .key_name = layout.encryption_key};
-  out.dedup = tables.has_admission() && layout.content_mode == ContentMode::kDedup;
+  out.dedup = has_admission(tables) && layout.content_mode == ContentMode::kDedup;
   for (const InodeId above : directories_from(tables, directory))
-    out.has_quota = out.has_quota || tables.quotas().contains(above);
+    out.has_quota = out.has_quota || tables.unguarded().usage().quotas().contains(above);
   if (out.key_name.empty() && row != nullptr)
     out.key_name = encryption_of(tables, *row).value_or(FileEncryption()).key_name;
   return out;
@@ -144,7 +145,7 @@ InodeChanged obstructed(Obstacle obstacle, std::string detail) {
 
 Response answer_mount(const Tables& tables, const EntryContext& entry,
                       const std::function<Result<InodeChanged>()>& operation) {
-  if (!tables.serves_mounts()) return obstructed(Obstacle::kNotEnabled);
+  if (!tables.settings().serves_mounts) return obstructed(Obstacle::kNotEnabled);
   auto done = operation();
   if (!done && done.error().is(Code::kNoSpace))
     return obstructed(Obstacle::kQuota, std::move(done).error().message);

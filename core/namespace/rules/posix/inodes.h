@@ -1,6 +1,6 @@
 #pragma once
-// Finds the inodes and names that the requests of mounts mean, and tells their status. All of it is
-// valid inside one log entry or read.
+// Looks up the inodes and names in the requests of mounts, and reports their status as for stat(2).
+// The results are valid inside one log entry or read.
 
 #include <expected>
 
@@ -10,8 +10,8 @@
 
 namespace dogfs::metadata {
 
-// As PosixRow::writer of a dropped file: an encrypted copy has taken its name. The writers of
-// mounts are odd.
+// PosixRow::writer of a dropped file whose name an encrypted copy has taken. Mounts use odd
+// numbers, so they cannot collide with it.
 inline constexpr uint64_t kRewrittenMark = 2;
 inline bool was_rewritten(const FileRow& row) {
   return row.state == FileState::kDropped && row.posix.writer == kRewrittenMark;
@@ -29,19 +29,20 @@ Result<FoundName> find_name(const Tables& tables, const Asker* asker, std::strin
 struct FoundFile {
   enum class Standing : uint8_t {
     kGone,
-    kNamed,     // the path leads to it
-    kMoved,     // another path leads to it
-    kRemoved,   // it has a name that no path of its users leads to
-    kNameless,  // it is kept for those who have it open
+    kNamed,     // the request's path leads to the file
+    kMoved,     // another path leads to the file
+    kRemoved,   // the file is in the trash, or is a noncurrent version
+    kNameless,  // the file is kept only for the mounts that have it open
   };
   Standing standing = Standing::kGone;
   FileRow row = {};
   NamePlace name = {};  // its first name, if it has any
-  Resolved place = {};  // if it is kNamed: of the path, with links followed
+  Resolved place = {};  // for kNamed: the resolved path, with hard links followed
 
   bool is_stale() const { return standing == Standing::kGone || standing == Standing::kMoved; }
 };
-// The name outlives the result. kDenied: the asker is not the owner, and may not enter the path.
+// Finds the file that a mount has open. `name` must outlive the result. kDenied: the caller is not
+// the owner, and may not enter the path.
 Result<FoundFile> find_open_file(const Tables& tables, const Asker* asker, const InodeName& name);
 
 // As check_access(), but the owner may do everything. Rights are checked when a file is opened, and
@@ -49,11 +50,12 @@ Result<FoundFile> find_open_file(const Tables& tables, const Asker* asker, const
 Result<> check_open_access(const Asker* asker, const FileRow& row, Access access,
                            std::string_view path);
 
-// `file`: the row's own handle.
+// The status of a file, as for stat(2). `file` is the handle under which `row` is stored.
 InodeStatus status_of(FileHandle file, const FileRow& row);
-// Without `exact`, times that lie in another group are left out.
+// The status of a directory. Without `exact`, times that another group stores are left out.
 InodeStatus status_of(const Tables& tables, InodeId directory, bool exact = false);
-// `directory` may be gone; `row` is null for the files of a directory.
+// How a mount must store new bytes of the file `row`, or of new files in `directory` if `row` is
+// null. The directory may have been removed.
 WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow* row,
                          bool all_names = false);
 

@@ -12,7 +12,7 @@ namespace dogfs::metadata {
 namespace {
 
 bool is_evicted_session(const Tables& tables, ClientId client) {
-  const auto& sessions = tables.own_sessions();
+  const auto& sessions = tables.local().leases().sessions();
   const auto found = sessions.find(client);
   return found != sessions.end() && found->second.evicted;
 }
@@ -54,7 +54,7 @@ Result<Slot> administered_slot(const Asker* asker, uint32_t slot) {
 
 // A listing is for display, so it does not wait for the transactions that lock these rows.
 FileRow row_for_display(const Tables& tables, FileHandle file) {
-  const auto bytes = tables.own_rows().find(key::file(file));
+  const auto bytes = tables.local().tree().find(key::file(file));
   return bytes ? *decode<FileRow>(*bytes) : FileRow();
 }
 
@@ -92,8 +92,8 @@ std::optional<InodeChanged> fence_of(const Tables& tables, const EntryContext& e
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const AnnounceMount& operation) {
-  SessionRow own = *tables.session(entry.client);
-  const auto& sessions = tables.sessions();
+  SessionRow own = *tables.unguarded().leases().session(entry.client);
+  const auto& sessions = tables.unguarded().leases().sessions();
   const auto is_earlier = [&](const auto& session) {
     const SessionRow& row = session.second;
     return row.mount && row.mount->description.token == operation.mount.token &&
@@ -114,8 +114,8 @@ Response apply(Tables& tables, const EntryContext& entry, const AnnounceMount& o
 
 Response apply(Tables& tables, const EntryContext& entry, const EvictMount& operation) {
   TRY(slot, administered_slot(entry.asker, operation.first_slot));
-  if (!tables.owns_slot(slot)) return Elsewhere{.slot = slot.value, .directory = {}};
-  if (auto session = tables.session(operation.mount)) {
+  if (!tables.local().owns_slot(slot)) return Elsewhere{.slot = slot.value, .directory = {}};
+  if (auto session = tables.unguarded().leases().session(operation.mount)) {
     session->evicted = true;
     tables.put(operation.mount, *session);
   }
@@ -125,8 +125,8 @@ Response apply(Tables& tables, const EntryContext& entry, const EvictMount& oper
 Response apply(Tables& tables, const EntryContext& entry, const RevokeClaim& operation) {
   const auto row = tables.file(operation.claim);
   if (!row || row->lease() != LeaseKind::kClaim) return Done{};
-  const auto owner = tables.own_sessions().find(row->client);
-  if (owner == tables.own_sessions().end() ||
+  const auto owner = tables.local().leases().sessions().find(row->client);
+  if (owner == tables.local().leases().sessions().end() ||
       (!owner->second.evicted && owner->second.holder != entry.holder))
     return fail(Code::kDenied, "claim {} belongs to another mount, which is not evicted",
                 operation.claim.file);
@@ -138,17 +138,19 @@ Result<LeaseListing> list_leases(const Tables& tables, const Asker* asker,
                                  const LeasesQuery& query) {
   TRY(slot, administered_slot(asker, query.first_slot));
   std::ignore = tables.slot(slot);  // sends the query to that slot's group
-  if (!tables.owns_slot(slot))
+  if (!tables.local().owns_slot(slot))
     return fail(Code::kUnavailable, "the metadata groups are being split; try again");
-  LeaseListing out{.last_slot = tables.last_own_slot()};
-  for (auto at = tables.own_sessions().upper_bound(query.after_mount);
-       !slot && at != tables.own_sessions().end() && out.mounts.size() < kLeasesPerPage; ++at)
+  LeaseListing out{.last_slot = uint32_t{tables.local().slots().last}};
+  for (auto at = tables.local().leases().sessions().upper_bound(query.after_mount);
+       !slot && at != tables.local().leases().sessions().end() &&
+       out.mounts.size() < kLeasesPerPage;
+       ++at)
     if (const auto& mount = at->second.mount)
       out.mounts.push_back(
           {at->first, mount->description, mount->user, mount->heard, at->second.evicted});
-  for (auto at = tables.own_leases().upper_bound(query.after);
-       at != tables.own_leases().end() && out.leases.size() < kLeasesPerPage; ++at)
-    if (tables.owns_slot(slot_of(at->first.file)))
+  for (auto at = tables.local().leases().uploads().upper_bound(query.after);
+       at != tables.local().leases().uploads().end() && out.leases.size() < kLeasesPerPage; ++at)
+    if (tables.local().owns_slot(slot_of(at->first.file)))
       out.leases.push_back(listed_lease(tables, at->first, at->second.kind));
   out.more = std::max(out.mounts.size(), out.leases.size()) == kLeasesPerPage;
   return out;

@@ -10,7 +10,8 @@
 
 namespace dogfs::metadata {
 
-// The answer to an operation of an evicted mount, or to a change with a guard that has ended.
+// The refusal for an operation of an evicted mount, or for a change under a file lock that the
+// mount has lost. Nothing: the operation may run.
 std::optional<InodeChanged> fence_of(const Tables& tables, const EntryContext& entry,
                                      const Operation& operation);
 

@@ -9,6 +9,7 @@
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/pins.h"
+#include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -70,7 +71,7 @@ Result<> Payload::find_stored(const Tables& tables, const EntryContext& entry,
   } else if (change_.upload) {
     TRY(upload, held_upload(tables, entry, *change_.upload, Epoch(1)));
     uploaded_ = upload.extents;
-    if (tables.has_admission() && upload.policy.is_weaker_than(layout.policy))
+    if (has_admission(tables) && upload.policy.is_weaker_than(layout.policy))
       obstacle_ = Obstacle::kNeedsBlocks;
     TRY(committed, committed_extents(tables, upload));
     stored.extents = std::move(committed);
@@ -130,7 +131,7 @@ void Payload::take(Tables& tables, BlockTransfer& blocks) const {
   }
   if (!change_.upload) return;
   blocks.had(*change_.upload, uploaded_);
-  tables.erase_file(*change_.upload);
+  tables.erase(key::file(*change_.upload));
 }
 
 }  // namespace dogfs::metadata

@@ -16,11 +16,11 @@ class Payload {
                               const WriteLayout& layout);
 
   Obstacle obstacle() const { return obstacle_; }
-  // The operation's ranges; that of a copy is cut to the bytes that it gets.
+  // The ranges of the file that are written. A copy's range is cut to the bytes of its source.
   const std::vector<FileRange>& ranges() const { return ranges_; }
   const std::vector<Stretch>& stretches() const { return stretches_; }
 
-  // Claims the bytes of a pack, or ends the upload.
+  // Takes over the new bytes: reserves their range of a pack, or ends their upload.
   void take(Tables& tables, BlockTransfer& blocks) const;
 
  private:
@@ -34,7 +34,7 @@ class Payload {
   Obstacle obstacle_ = Obstacle::kNone;
   std::vector<FileRange> ranges_;
   std::vector<Stretch> stretches_;
-  std::vector<FileHandle> holders_;  // of the stretches of a copy
+  std::vector<FileHandle> holders_;  // for a copy: the rows that have the source's ranges
   std::vector<Extent> uploaded_;
 };
 

@@ -4,6 +4,7 @@
 
 #include "core/base/mutation.h"
 #include "core/namespace/rules/posix/spans.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -144,7 +145,9 @@ void PieceTree::splice_leaf(Node& leaf, FileRange range, std::vector<Stretch> st
   items.insert(place, std::make_move_iterator(added.begin()), std::make_move_iterator(added.end()));
 }
 
-FileHandle PieceTree::new_span() { return {file_.home, tables_.new_inode(slot_of(file_.file))}; }
+FileHandle PieceTree::new_span() {
+  return {file_.home, allocate_inode(tables_, slot_of(file_.file))};
+}
 
 void PieceTree::note_row(FileHandle handle, const FileRow& row) {
   written_.insert(handle);
@@ -249,7 +252,7 @@ std::vector<FileRange> PieceTree::store(const std::optional<KeyReference>& key) 
 
 void PieceTree::settle(Waste waste) {
   for (const FileHandle span : taken_apart_)
-    if (!written_.contains(span)) tables_.erase_file(span);
+    if (!written_.contains(span)) tables_.erase(key::file(span));
   blocks_.settle(tables_, entry_, waste);
   for (const auto& [span, change] : sharers_)
     if (change != 0 && !written_.contains(span) && !taken_apart_.contains(span))

@@ -29,8 +29,8 @@ class PieceTree {
   // Overwrites as many bytes as the stretches have. An offset behind the end leaves a hole.
   void replace(uint64_t offset, std::vector<Stretch> stretches);
 
-  // Writes the spans, and gives the row its bytes and its cuts. Returns the ranges that are worth
-  // merging. `key`: of new stretches.
+  // Writes the spans, and updates the row's contents and content generation. Returns the ranges
+  // that are worth merging. `key` is the encryption key of the new ranges.
   std::vector<FileRange> store(const std::optional<KeyReference>& key);
   void settle(Waste waste);
 
@@ -38,11 +38,11 @@ class PieceTree {
   struct Node;
   struct Item {
     Stretch stretch;
-    std::unique_ptr<Node> opened = nullptr;  // of a span
+    std::unique_ptr<Node> opened = nullptr;  // the span's pieces, once they are read
   };
   struct Node {
     FileHandle handle;
-    bool owned = false;  // only this file has it, so its row can be written again
+    bool owned = false;  // no other file shares the span, so it can be overwritten
     std::vector<Item> items;
 
     bool is_leaf() const {
@@ -70,7 +70,7 @@ class PieceTree {
   uint64_t length_;
   Node root_;
   BlockTransfer blocks_;
-  std::map<FileHandle, int64_t> sharers_;  // changes, of spans that are not written here
+  std::map<FileHandle, int64_t> sharers_;  // changes in the reference counts of other spans
   std::set<FileHandle> taken_apart_;       // owned spans that were opened
   std::set<FileHandle> written_;
   std::vector<FileRange> crowded_;

@@ -112,14 +112,14 @@ Result<> check_posix_rows(const Tables& tables, const FileRows& files) {
     return (posix == PosixRow() || posix == PosixRow{.writer = kAppendWriter}) &&
            file.second.pieces.empty();
   };
-  if (!tables.serves_mounts()) {
+  if (!tables.settings().serves_mounts) {
     if (std::ranges::all_of(files, is_plain)) return {};
     return fail(Code::kCorrupt, "files have rows of mounts, and mounts are not enabled");
   }
   TRY_VOID(check_spans(files));
   TRY_VOID(check_pins(files));
   for (const auto& [file, row] : files) TRY_VOID(check_names(tables, files, file, row));
-  for (Cursor at = tables.rows().seek(""); at.valid(); at.next())
+  for (Cursor at = tables.local().tree().seek(""); at.valid(); at.next())
     if (key::tag_of(at.key()) == Tag::kTimes && !tables.directory(InodeId(key::id_of(at.key()))))
       return fail(Code::kCorrupt, "directory {:x} has times and no row", key::id_of(at.key()));
   return {};

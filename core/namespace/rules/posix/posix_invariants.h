@@ -17,7 +17,7 @@ namespace dogfs::metadata {
 // `files`: all rows of files.
 Result<> check_posix_rows(const Tables& tables, const std::map<FileHandle, FileRow>& files);
 
-// Whether a piece says of its span what the span's row says.
+// Whether the lengths in a piece match the row of the span that the piece refers to.
 bool agrees_with_span(const Piece& piece, const FileRow& span);
 
 }  // namespace dogfs::metadata

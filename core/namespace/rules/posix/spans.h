@@ -7,20 +7,20 @@
 
 namespace dogfs::metadata {
 
-// Names the bytes of a file for its readers (FileLocation::contents).
+// Identifies one generation of a file's contents for its readers (FileLocation::contents).
 uint64_t contents_at(InodeId file, uint64_t cuts);
 
-// A span without sharers is left to RemoveStep.
+// Changes a span's reference count. At zero, the span is queued for RemoveStep.
 void add_sharers(Tables& tables, const EntryContext& entry, FileHandle span, int64_t change);
 
 // Turns a copy of a file's row into the row of another file with the same bytes. The caller shares
 // the blocks of its extents.
 void detach_copy(Tables& tables, FileRow& row);
 
-// A pin on these contents (0: the present bytes). Gives the cuts that they have; nothing if they
-// are gone. The caller writes the row.
+// Records a pin on these contents of the file (0: the present contents). Returns their content
+// generation, or nothing if they are gone. The caller writes the row.
 std::optional<uint64_t> hold_contents(FileHandle file, FileRow& row, uint64_t contents);
-// The end of a pin on the file, which may be a claim. True if the row changed.
+// Removes a pin, or a mount's lease, from the pinned file's row. True if the row changed.
 bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const FileRow& pin_row,
                  FileRow& row);
 // The span that has kept these contents for pins.

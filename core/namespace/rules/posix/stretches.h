@@ -18,28 +18,30 @@ struct Stretch {
   std::vector<Extent> extents = {};  // their file offsets mean nothing
 
   uint64_t length() const { return piece.length; }
-  // How much of a row it takes.
+  // The number of entries that this range takes in a row.
   size_t weight() const { return std::max<size_t>(1, extents.size()); }
-  // Not of a span. The parts of an encrypted stretch each keep the whole frames that they touch.
+  // A subrange; not allowed for a span. If encrypted, it keeps the whole frames that it touches.
   Stretch part(uint64_t offset, uint64_t length) const;
-  // Cuts its end off until it is light enough, or has one byte: a frame cannot be cut.
+  // Shortens the range until weight() is at most `most`, or until one byte is left.
   void shorten_to_weight(size_t most);
 };
 
 uint64_t length_of(std::span<const Stretch> stretches);
 size_t weight_of(std::span<const Stretch> stretches);
-// Whether one row can hold them as pieces.
+// Whether one row can hold all these ranges as pieces.
 bool fit_one_row(std::span<const Stretch> stretches);
 
-// Without an open block of appends. A plain stretch has at most one extent.
+// The row's contents as ranges, without an open append block. An unencrypted range has at most one
+// extent.
 std::vector<Stretch> stretches_of(const FileRow& row);
 // The part of a row's stretches that lies in a range.
 std::vector<Stretch> stretches_in(std::span<const Stretch> stretches, FileRange range);
 // Adds a stretch, or extends the last stretch if the new one continues it.
 void append_stretch(std::vector<Stretch>& stretches, Stretch next);
 
-// Both replace the row's pieces, content, extents and segments. store_whole() writes the form that
-// all clients know. False: that form cannot say it, and the row is unchanged.
+// Both replace the row's pieces, content, extents and segments. store_whole() writes the form
+// without pieces, which all clients know. It returns false and changes nothing if that form cannot
+// express the ranges.
 void store_pieces(FileRow& row, std::span<const Stretch> stretches);
 bool store_whole(FileRow& row, std::span<const Stretch> stretches);
 

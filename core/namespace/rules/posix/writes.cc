@@ -21,6 +21,7 @@
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -132,7 +133,7 @@ class FileWrite {
       return Obstacle::kClaimLost;
     if (found_.is_stale()) return Obstacle::kStale;
     if (operation_.bytes && operation_.closes && operation_.writer == 0 &&
-        found_.standing != kNamed && tables_.has_admission())
+        found_.standing != kNamed && has_admission(tables_))
       return Obstacle::kMissing;
     if (was_rewritten(row_))
       return fail(Code::kPrecondition,
@@ -143,7 +144,8 @@ class FileWrite {
       TRY_VOID(check_not_in_old_versions(tables_, path_));
       key_ = versioned_place(tables_, path_);
     }
-    if (!tables_.has_inodes(slot_of(file_.file), kIdsPerWriteMax)) return Obstacle::kFileTooLarge;
+    if (!tables_.local().groups().has_inodes(slot_of(file_.file), kIdsPerWriteMax))
+      return Obstacle::kFileTooLarge;
     if (is_noncurrent() && row_.posix.is_linked()) return Obstacle::kNotPermitted;
     if (row_.unsealed() && (operation_.bytes || is_noncurrent())) return Obstacle::kAppending;
     // Appends to an open block take no entry that could drop a new capability.
@@ -212,7 +214,7 @@ class FileWrite {
   }
 
   bool is_frozen() const {
-    if (tables_.has_admission()) return is_frozen_by_links(tables_, row_);
+    if (has_admission(tables_)) return is_frozen_by_links(tables_, row_);
     return row_.posix.is_linked() &&
            (key_ || bucket_above(tables_, found_.name.directory).versioning != Versioning::kNever);
   }

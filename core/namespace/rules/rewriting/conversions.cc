@@ -48,7 +48,7 @@ std::string converted_path(const Tables& tables, InodeId directory) {
   std::string path;
   for (const InodeId above : directories_from(tables, directory))
     if (above != kRootDirectory)
-      path.insert(0, "/" + std::string(tables.name_of_directory(above).value_or("?")));
+      path.insert(0, "/" + std::string(tables.unguarded().name_of_directory(above).value_or("?")));
   return path.empty() ? "/" : path.substr(0, limits::kPathBytesMax);
 }
 
@@ -57,25 +57,26 @@ std::string converted_path(const Tables& tables, InodeId directory) {
 std::optional<std::string_view> top_name_above(const Tables& tables, InodeId directory) {
   const std::vector<InodeId> above = directories_from(tables, directory);
   if (above.size() < 2 || above.back() != kRootDirectory) return std::nullopt;
-  return tables.name_of_directory(above[above.size() - 2]);
+  return tables.unguarded().name_of_directory(above[above.size() - 2]);
 }
 
 // A rename or an import may have left a mark that no group is missing from.
 bool converts_here(const Tables& tables, InodeId directory) {
   const auto row = tables.directory(directory);
   if (!row || !row->conversion) return false;
-  return unconverted_slots(*row->conversion, tables.own_slots()) > 0 ||
-         unconverted_slots(*row->conversion, tables.slots_of_tree(directory)) == 0;
+  return unconverted_slots(*row->conversion, tables.local().slots()) > 0 ||
+         unconverted_slots(*row->conversion,
+                           tables.unguarded().groups().slots_of_tree(directory)) == 0;
 }
 
 std::optional<uint64_t> conversion_rate(const Tables& tables) {
   std::optional<uint64_t> lowest;
-  for (const InodeId directory : tables.rewrites().conversions()) {
+  for (const InodeId directory : tables.local().rewrites().conversions()) {
     const TreeConversion conversion = *tables.directory(directory)->conversion;
     if (!conversion.bytes_per_second) continue;
-    const uint64_t own = tables.own_slots().size();
-    const uint64_t all =
-        std::max<uint64_t>(own, unconverted_slots(conversion, tables.slots_of_tree(directory)));
+    const uint64_t own = tables.local().slots().size();
+    const uint64_t all = std::max<uint64_t>(
+        own, unconverted_slots(conversion, tables.unguarded().groups().slots_of_tree(directory)));
     const uint64_t share = (*conversion.bytes_per_second * own + all - 1) / all;
     lowest = std::min(share, lowest.value_or(share));
   }
@@ -88,17 +89,17 @@ Result<ConversionListing> list_conversions(const Tables& tables, const Asker* as
   if (query.slot >= kSlots) return fail(Code::kInvalid, "there is no slot {}", query.slot);
   const Slot slot(static_cast<uint16_t>(query.slot));
   std::ignore = tables.slot(slot);  // sends the query to that slot's group
-  if (!tables.owns_slot(slot))
+  if (!tables.local().owns_slot(slot))
     return fail(Code::kUnavailable, "the metadata groups are being split; try again");
-  ConversionListing out{.blocks = tables.own_counters().converting_blocks,
-                        .bytes = tables.own_counters().converting_bytes,
-                        .last_slot = tables.last_own_slot()};
-  for (const InodeId directory : tables.rewrites().conversions())
+  ConversionListing out{.blocks = tables.local().counters().converting_blocks,
+                        .bytes = tables.local().counters().converting_bytes,
+                        .last_slot = uint32_t{tables.local().slots().last}};
+  for (const InodeId directory : tables.local().rewrites().conversions())
     if (out.conversions.size() < limits::kConversionsMax)
       out.conversions.push_back({converted_path(tables, directory),
                                  layout_in(tables, directory).policy,
                                  tables.directory(directory)->conversion->bytes_per_second});
-  const RewriteIndex::Queue& marked = tables.rewrites().queue(RewriteReason::kMarked);
+  const RewriteIndex::Queue& marked = tables.local().rewrites().queue(RewriteReason::kMarked);
   if (marked.empty()) return out;
   const auto places = place_recoded(tables, *tables.block(BlockId(marked.begin()->first.id)), 0);
   if (!places) out.obstacle = places.error().message;
@@ -118,7 +119,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ConvertTree& ope
                 shown(operation.path));
   TRY_VOID(placement::check_fits(tables.map(), layout_in(tables, id).policy));
   DirectoryRow row = *tables.directory(id);
-  if (!row.conversion && tables.rewrites().conversions().size() >= limits::kConversionsMax)
+  if (!row.conversion && tables.local().rewrites().conversions().size() >= limits::kConversionsMax)
     return fail(Code::kTooLarge,
                 "{} conversions are running, which is the most; wait for them: dogfs admin "
                 "conversions --wait",
@@ -138,7 +139,8 @@ Response apply(Tables& tables, const EntryContext&, const FinishConversion& oper
   if (!row || !row->conversion || row->conversion->serial != operation.serial) return Done{};
   add_converted(row->conversion->done, {static_cast<uint16_t>(operation.first_slot),
                                         static_cast<uint16_t>(operation.last_slot)});
-  if (unconverted_slots(*row->conversion, tables.slots_of_tree(operation.directory)) == 0)
+  if (unconverted_slots(*row->conversion,
+                        tables.unguarded().groups().slots_of_tree(operation.directory)) == 0)
     row->conversion.reset();
   tables.put(operation.directory, *row);
   return Done{};

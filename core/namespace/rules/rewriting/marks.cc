@@ -9,6 +9,8 @@
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/rewriting/conversions.h"
 #include "core/namespace/rules/tree/admission.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 #include "core/namespace/store/trash_names.h"
 
@@ -58,7 +60,8 @@ class BlockMarker {
           first && (!block->shared || !tables_.first_referrer(id, InodeId(holder.file.value + 1)));
       const bool weakens = policy_.is_weaker_than(present);
       // A snapshot may have another file that shared the block.
-      const bool may_weaken = may_weaken_ && first && !(block->shared && tables_.has_snapshots());
+      const bool may_weaken =
+          may_weaken_ && first && !(block->shared && tables_.local().snapshots().any());
       if (present.is_weaker_than(policy_) || ((alone || shared_too_) && (!weakens || may_weaken))) {
         // Mutant M4101: a shared block is weakened for one of its files.
         const bool checks =
@@ -132,7 +135,7 @@ FileProgress store_marked(Tables& tables, const MarkedRows& rows) {
   for (const auto& [id, block] : rows.blocks) tables.put(id, block);
   for (const auto& [file, row] : rows.files) {
     tables.put(file, row);
-    tables.update_links(file, row);
+    update_links(tables, file, row);
   }
   return rows.progress;
 }
@@ -194,14 +197,14 @@ Response apply(Tables& tables, const EntryContext&, const CheckDemands& operatio
   if (!block || block->is_garbage() || !block->unchecked_from) return Done{};
   placement::Policy policy = *block->converts_to;
   // A snapshot since the mark may have a stronger file that is gone by now.
-  if (tables.has_snapshots()) policy = stronger_policy(policy, block->unmarked_policy());
+  if (tables.local().snapshots().any()) policy = stronger_policy(policy, block->unmarked_policy());
   // Each file of another group costs a round of the transaction.
-  const size_t most = tables.in_transaction() ? 2 : limits::kConversionStepMax;
+  const size_t most = in_transaction(tables) ? 2 : limits::kConversionStepMax;
   auto file = tables.first_referrer(id, *block->unchecked_from);
   for (size_t seen = 0; file && seen < most; ++seen) {
     const FileRow row = *tables.file(*file);
     policy = stronger_policy(policy, row.policy);
-    const InodeId directory = tables.directory_of_file(*file);
+    const InodeId directory = directory_of_file(tables.unguarded(), *file);
     if (row.state == FileState::kPublished && tables.directory(directory))
       policy = stronger_policy(policy, policy_of_names(tables, directory, row));
     file = tables.first_referrer(id, InodeId(file->file.value + 1));

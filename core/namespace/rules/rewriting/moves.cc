@@ -21,6 +21,9 @@
 #include "core/namespace/rules/posix/block_transfer.h"
 #include "core/namespace/rules/rewriting/conversions.h"
 #include "core/namespace/rules/rewriting/recoding.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -63,7 +66,7 @@ Result<BlockRow> filled_block(const Tables& tables, const MoveBytes& operation) 
   const BlockId id = operation.block;
   auto block = tables.block(id);
   if (block && block->compactable() && block->generation == Generation(1) && !block->converts_to &&
-      tables.referred(id))
+      has_referrers(tables, id))
     return *std::move(block);
   if (!block || block->state != BlockState::kGarbage ||
       tables.outbox(slot_of(id), OutboxKind::kGarbage, id.value)->waste != Waste::kReserved)
@@ -154,7 +157,7 @@ std::optional<FileRow> moved_row(const Tables& tables, FileRow row, const Ranges
 void store_moved(Tables& tables, const EntryContext& entry, FileHandle file, const FileRow& before,
                  const FileRow& after, const RangesByBlock& moved, BlockId to) {
   tables.put(file, after);
-  if (before.block_count() != after.block_count()) tables.update_links(file, after);
+  if (before.block_count() != after.block_count()) update_links(tables, file, after);
   BlockTransfer transfer;
   std::set<BlockId> left;
   for (const Extent& extent : before.extents) {
@@ -184,7 +187,7 @@ bool may_leave_memory(const Tables& tables, FileHandle file, const FileRow& row)
   return row.state == FileState::kPublished && row.is_inline() &&
          row.content.size() >= limits::kMovedInlineBytesMin && row.policy.parity_shards() > 0 &&
          row.posix.type == FileType::kRegular && row.posix.claims == 0 &&
-         !top_name_above(tables, tables.directory_of_file(file))
+         !top_name_above(tables, directory_of_file(tables.unguarded(), file))
               .value_or("")
               .starts_with(kUsersDirectory.substr(1));
 }
@@ -198,7 +201,7 @@ bool count_live_bytes(Tables& tables, BlockId id, FileHandle file) {
   if (files.empty()) return false;
   BlockRow row = *tables.block(id);
   // Other files and versions may have the whole block, so its digest stays until bytes are moved.
-  if (!tables.has_admission()) forget_block(tables, row);
+  if (!has_admission(tables)) forget_block(tables, row);
   if (!row.shared) tables.put(id, file.file, {.home = file.home});
   row.shared = true;
   row.pack = true;
@@ -213,7 +216,7 @@ void note_cut_block(Tables& tables, BlockId block, FileHandle file) {
   if (MUTANT("M4100") || tables.block(block)->pack) return;
   if (tables.settings().settings.cluster_version < kAgingVersion ||
       !count_live_bytes(tables, block, file))
-    tables.note_cut(block, file);
+    tables.store().note_cut(block, file);
 }
 
 Result<InlineBytes> read_inline_bytes(const Tables& tables, const Asker* asker,
@@ -235,7 +238,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ReserveBlock& op
                 operation.length);
   const Slot slot(static_cast<uint16_t>(operation.slot));
   const uint64_t seed = uint64_t{slot.value} << kCounterBits | tables.slot(slot).next_block;
-  if (!tables.has_blocks(slot, 1))
+  if (!tables.local().groups().has_blocks(slot, 1))
     return fail(Code::kTooLarge, "slot {} has used up its block numbers", slot);
   using enum placement::RoomUse;
   TRY(nodes, place_rewritten(tables, {.policy = operation.policy,
@@ -250,7 +253,7 @@ Response apply(Tables& tables, const EntryContext& entry, const ReserveBlock& op
                  .length = operation.length,
                  .shards = {}};
   for (const NodeId node : nodes) block.shards.push_back({.node = node});
-  const BlockId id = tables.new_block(slot);
+  const BlockId id = allocate_block_id(tables, slot);
   tables.put(id, block);
   tables.put(slot, OutboxKind::kGarbage, id.value,
              {entry.index, {}, Waste::kReserved, garbage_clock(tables).value_or(0)});
@@ -276,7 +279,7 @@ Response apply(Tables& tables, const EntryContext& entry, const MoveBytes& opera
     const auto after = moved_row(tables, *before, moved, id, target.policy);
     if (!after) continue;
     if (++taken.entries == 1 && tables.block(id)->is_garbage()) {
-      tables.erase_outbox(slot_of(id), OutboxKind::kGarbage, id.value);
+      tables.erase(key::outbox(slot_of(id), OutboxKind::kGarbage, id.value));
       tables.put(id, target);
     }
     store_moved(tables, entry, file, *before, *after, moved, id);
@@ -297,7 +300,7 @@ Response apply(Tables& tables, const EntryContext&, const CountLiveBytes& operat
     });
   };
   if (std::ranges::any_of(files, has_part)) count_live_bytes(tables, id, operation.file);
-  if (!files.empty()) tables.note_cut(id, {});
+  if (!files.empty()) tables.store().note_cut(id, {});
   return Done{};
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 // Moves: a chunk server copies live bytes into a new block, and a log entry points their files at
-// the copy. The bytes of a block never change, so a late or repeated move is skipped or right.
+// the copy. A block's bytes never change, so a late or repeated move is harmless.
 
 #include <cstdint>
 #include <string_view>
@@ -17,11 +17,11 @@ uint64_t inline_fingerprint(FileHandle file, std::string_view content);
 // Whether the file's inline bytes may go into a block.
 bool may_leave_memory(const Tables& tables, FileHandle file, const FileRow& row);
 
-// From now on each file of the block says how many bytes it has there. `file` has the block, unless
-// that is shared. False, with nothing written: can_count_live_bytes() says no.
+// Starts to record, for each file of the block, how many of its bytes the file uses. `file` is the
+// owner of an unshared block. False, with nothing written, unless can_count_live_bytes().
 bool count_live_bytes(Tables& tables, BlockId block, FileHandle file);
 bool can_count_live_bytes(const Tables& tables, BlockId block, FileHandle file);
-// After an operation has left the file a part of this block.
+// Call it when a file keeps only a part of the block, so that the dead bytes get counted.
 void note_cut_block(Tables& tables, BlockId block, FileHandle file);
 
 Result<InlineBytes> read_inline_bytes(const Tables& tables, const Asker* asker,

@@ -20,7 +20,7 @@ class Tables;
 
 class Recall {
  public:
-  // `read` outlives the recall.
+  // `read` has the bytes that the leader read from the blocks, and must outlive this object.
   explicit Recall(std::span<const RecalledRange> read);
 
   // Makes the row of a small, sealed file inline, and leaves any other row as it is. Zeros stand in
@@ -40,7 +40,7 @@ class Recall {
 // Stores the row if make_inline() has changed it, and releases the blocks that the file had.
 void store_recalled(Tables& tables, const EntryContext& entry, FileHandle file, const FileRow& row);
 
-// Leaves out the ranges of blocks that are gone. Defined in block_lookups.cc.
+// The locations of the ranges to read, without those of deleted blocks. See block_lookups.cc.
 std::vector<LocatedBlock> locate_recalled(const Tables& tables,
                                           std::span<const RecalledRange> ranges);
 

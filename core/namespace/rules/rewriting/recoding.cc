@@ -6,6 +6,8 @@
 #include "core/base/mutation.h"
 #include "core/namespace/rules/blocks/adoption.h"
 #include "core/namespace/rules/blocks/garbage.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/recoded_generation.h"
 #include "core/namespace/store/tables.h"
 #include "core/placement/placement.h"
@@ -40,12 +42,12 @@ uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
 // Work that frees nothing leaves the last room of a server to clients.
 Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteTarget& target) {
   const uint64_t shard_bytes = target.length / target.policy.data_shards();
-  auto nodes = tables.strategy().choose(tables.map(), {.count = target.policy.width(),
-                                                       .exclude = {},
-                                                       .seed = target.seed,
-                                                       .shard_bytes = shard_bytes,
-                                                       .only_with_room = true,
-                                                       .use = target.use});
+  auto nodes = placement_strategy(tables).choose(tables.map(), {.count = target.policy.width(),
+                                                                .exclude = {},
+                                                                .seed = target.seed,
+                                                                .shard_bytes = shard_bytes,
+                                                                .only_with_room = true,
+                                                                .use = target.use});
   std::erase_if(nodes, [&](NodeId id) {
     const placement::Node& node = *tables.map().find(id);
     return target.use == placement::RoomUse::kNewData && node.capacity_bytes > 0 &&
@@ -81,14 +83,15 @@ AppendRow& generations_of(BlockRow& block) {
 
 Result<> begin_recoding(Tables& tables, const BeginConversion& operation, BlockRow& block) {
   const Slot slot = slot_of(operation.block);
-  if (!tables.has_blocks(slot, 1))
+  if (!tables.local().groups().has_blocks(slot, 1))
     return fail(Code::kTooLarge, "slot {} has used up its block numbers", slot);
   TRY(nodes, place_recoded(tables, block, operation.attempt));
   AppendRow& append = generations_of(block);
   give_up_next(tables, append);
-  append.next = {.generation = recoded_generation(tables.new_block(slot), block.destined_policy()),
-                 .attempt = operation.attempt,
-                 .nodes = std::move(nodes)};
+  append.next = {
+      .generation = recoded_generation(allocate_block_id(tables, slot), block.destined_policy()),
+      .attempt = operation.attempt,
+      .nodes = std::move(nodes)};
   return {};
 }
 

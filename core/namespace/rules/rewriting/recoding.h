@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// The durable shards of `policy` that may replace the block.
+// How many shards of `policy` must be durable before they may replace the block.
 uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
                            const placement::Policy& policy);
 // kPrecondition unless so many shards are durable on servers which are neither dead nor gone.
@@ -23,13 +23,13 @@ Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards
 struct RewriteTarget {
   placement::Policy policy;
   uint64_t length = 0;
-  uint32_t needed = 0;  // servers
+  uint32_t needed = 0;  // the least number of servers
   placement::RoomUse use = placement::RoomUse::kNewData;
   uint64_t seed = 0;
 };
-// A server for each shard, or 0. kUnavailable: too few are live and have room.
+// Chooses a server for each shard, or 0. kUnavailable: too few live servers have free space.
 Result<std::vector<NodeId>> place_rewritten(const Tables& tables, const RewriteTarget& target);
-// The same for the next generation of a block; also kUnavailable if the block cannot be read.
+// As place_rewritten(), for a block's next generation. Also kUnavailable if it cannot be read.
 Result<std::vector<NodeId>> place_recoded(const Tables& tables, const BlockRow& block,
                                           uint64_t seed);
 

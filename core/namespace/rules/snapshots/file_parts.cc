@@ -23,6 +23,7 @@
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/pins.h"
 #include "core/namespace/rules/tree/resolve.h"
+#include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/groups/packing.h"
 #include "core/namespace/store/tables.h"
 
@@ -135,12 +136,13 @@ Result<> check_file_part(const Tables& tables, const FilePart& part) {
     return key.by_customer() || tables.ring_key(key.ring_key);
   };
   const bool is_regular = head.posix.type == FileType::kRegular;
-  bool sound = std::ranges::all_of(head.segments, is_known, &Segment::key) &&
-               part.extents.size() <= limits::kSharedPerEntry &&
-               (tables.serves_mounts() || (head.posix == PosixRow() && !part.packed.in_pieces)) &&
-               (is_regular || (part.extents.empty() && !part.packed.in_pieces)) &&
-               (!is_regular || !head.segments.empty() ||
-                head.content.size() <= tables.settings().inline_bytes_accepted());
+  bool sound =
+      std::ranges::all_of(head.segments, is_known, &Segment::key) &&
+      part.extents.size() <= limits::kSharedPerEntry &&
+      (tables.settings().serves_mounts || (head.posix == PosixRow() && !part.packed.in_pieces)) &&
+      (is_regular || (part.extents.empty() && !part.packed.in_pieces)) &&
+      (!is_regular || !head.segments.empty() ||
+       head.content.size() <= tables.settings().inline_bytes_accepted());
   if (part.packed.in_pieces) sound = sound && head.length() == 0 && segments_fit(head);
   for (const Stretch& stretch : part.stretches)
     sound = sound && (stretch.piece.sealed ? is_known(stretch.piece.sealed->key)
@@ -244,7 +246,7 @@ void take_blocks_of_part(Tables& tables, const EntryContext& entry, FileHandle f
 }  // namespace
 
 QueryResponse answer_query(const Tables& view, const SnapshotFileQuery& query) {
-  if (view.shown_snapshot() == nullptr)
+  if (view.store().shown_snapshot() == nullptr)
     return fail(Code::kInvalid, "the query for a file of a snapshot names no snapshot");
   std::optional<FileHandle> file = query.handle;
   if (!file) {
@@ -304,14 +306,14 @@ Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot
   if (is_last) TRY_VOID(to.prepare(tables, entry));
 
   const FileHandle file =
-      operation.upload ? *operation.upload : tables.new_file(to.home(), to.name());
+      operation.upload ? *operation.upload : allocate_file(tables, to.home(), to.name());
   // The blocks may have been converted since the snapshot.
   if (row.policy.is_weaker_than(to.layout().policy)) row.policy = to.layout().policy;
   row.policy = weakest_policy(tables, row.policy, part.extents);
   take_blocks_of_part(tables, entry, file, row, part);
   if (!is_last) return UploadStarted{.file = file, .epoch = kCopyEpoch, .policy = row.policy};
   row.attributes = std::move(attributes);
-  if (tables.serves_mounts()) row.posix.changed = entry.wall;
+  if (tables.settings().serves_mounts) row.posix.changed = entry.wall;
   raise_policy(tables, to.layout().policy, row);
   Reply linked = to.link(tables, entry, file, std::move(row));
   for (const Extent& extent : part.extents)

@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// kNotFound; kPrecondition for a directory.
+// The next part of a file in a snapshot. kNotFound, or kPrecondition for a directory.
 QueryResponse answer_query(const Tables& view, const SnapshotFileQuery& query);
 Response apply(Tables& tables, const EntryContext& entry, const CopyFromSnapshot& operation);
 

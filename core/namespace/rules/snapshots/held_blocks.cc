@@ -13,9 +13,9 @@ namespace dogfs::metadata {
 bool hold_for_snapshots(Tables& tables, const EntryContext& entry, BlockId id, BlockRow& block,
                         Waste waste) {
   const bool was_never_read = waste == Waste::kUnread && !block.shared;
-  if (!tables.snapshots().any() || block.state != BlockState::kSealed || was_never_read)
+  if (!tables.local().snapshots().any() || block.state != BlockState::kSealed || was_never_read)
     return false;
-  if (block.known_in) tables.erase_known(block.known_in, *block.digest);
+  if (block.known_in) tables.erase(key::known(block.known_in, *block.digest));
   block.known_in = {};
   block.shared = true;
   block.held_since = std::max<uint64_t>({entry.order, entry.index.value, 1});
@@ -26,10 +26,10 @@ bool hold_for_snapshots(Tables& tables, const EntryContext& entry, BlockId id, B
 // A copy may have taken the block while the groups were asked, and a newer snapshot that copy.
 Response apply(Tables& tables, const EntryContext& entry, const FreeHeldBlocks& operation) {
   for (const auto& [id, since] : operation.blocks) {
-    auto block = tables.owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;
+    auto block = tables.local().owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;
     if (!block || block->state != BlockState::kSealed) continue;
     // Mutant M4510: freeing ignores a copy out of a snapshot.
-    if ((block->held_since == 0 || block->held_since != since || tables.referred(id)) &&
+    if ((block->held_since == 0 || block->held_since != since || has_referrers(tables, id)) &&
         !MUTANT("M4510"))
       continue;
     block->held_since = 0;

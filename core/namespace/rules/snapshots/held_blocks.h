@@ -10,7 +10,8 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// For a block that has lost its last file. False, with nothing written: no snapshot can have it.
+// Keeps a block that has lost its last file, because a snapshot may need it. False, with nothing
+// written, if no snapshot can refer to the block.
 bool hold_for_snapshots(Tables& tables, const EntryContext& entry, BlockId id, BlockRow& block,
                         Waste waste);
 

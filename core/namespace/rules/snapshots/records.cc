@@ -9,6 +9,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/tree/resolve.h"
+#include "core/namespace/store/row_check.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
@@ -36,37 +37,37 @@ int64_t seconds_still_kept(const Tables& tables, const TreeSnapshot& record, Wal
 
 // The last old rows of a key that is absent today need not say that it was absent.
 void prune_old_row(Tables& tables, const std::string& old) {
-  if (!old.starts_with(key::all_old_rows().begin) || !tables.rows().find(old)) return;
-  tables.put_row(old, std::nullopt);
-  const Cursor later = tables.rows().seek(old);
+  if (!old.starts_with(key::all_old_rows().begin) || !tables.unguarded().tree().find(old)) return;
+  tables.store().put_row(old, std::nullopt);
+  const Cursor later = tables.unguarded().tree().seek(old);
   if (later.valid() && key::is_same_old_key(old, later.key())) return;
   const std::string key = key::old_key_of(old).key;
-  if (is_in_snapshots(key::tag_of(key), tables.rows().find(key))) return;
+  if (is_in_snapshots(key::tag_of(key), tables.unguarded().tree().find(key))) return;
   std::vector<std::string> absences;
-  for (Cursor at = tables.rows().seek(key::old_row(key, 0));
+  for (Cursor at = tables.unguarded().tree().seek(key::old_row(key, 0));
        at.valid() && key::is_same_old_key(old, at.key()); at.next())
     at.value().empty() ? void(absences.emplace_back(at.key())) : absences.clear();
-  for (const std::string& absence : absences) tables.put_row(absence, std::nullopt);
+  for (const std::string& absence : absences) tables.store().put_row(absence, std::nullopt);
 }
 
 // In the root group, the entry that completes the snapshot may have come first.
 void forget_tree_snapshot(Tables& tables, SnapshotNumber number) {
-  const auto record = tables.snapshots().records.find(number);
-  if (record == tables.snapshots().records.end()) return;
-  if (!record->second.directory || !tables.owns(kRootDirectory))
-    tables.put_row(key::tree_snapshot(number), std::nullopt);
+  const auto record = tables.local().snapshots().records.find(number);
+  if (record == tables.local().snapshots().records.end()) return;
+  if (!record->second.directory || !tables.local().owns(kRootDirectory))
+    tables.store().put_row(key::tree_snapshot(number), std::nullopt);
 }
 
 // A snapshot that is not complete yet may become that of an export.
 void keep_for_exports(Tables& tables, SnapshotNumber deleted) {
-  const auto& records = tables.snapshots().records;
+  const auto& records = tables.local().snapshots().records;
   std::vector<TreeSnapshot> exports;
   for (auto at = records.upper_bound(deleted); at != records.end(); ++at)
     if (at->second.origin == SnapshotOrigin::kExport || !at->second.directory)
       exports.push_back(at->second);
   for (TreeSnapshot& record : exports) {
     record.deleted_since.insert(std::ranges::lower_bound(record.deleted_since, deleted), deleted);
-    tables.put_row(key::tree_snapshot(record.number), encode(record));
+    tables.store().put_row(key::tree_snapshot(record.number), encode(record));
   }
 }
 
@@ -74,12 +75,12 @@ void keep_for_exports(Tables& tables, SnapshotNumber deleted) {
 
 SnapshotNumber next_snapshot_number(const Tables& root) {
   const uint64_t recoveries = std::max<uint64_t>(root.settings().settings.incarnation.value, 1) - 1;
-  return std::max(root.snapshots().highest, recoveries << kSnapshotCounterBits) + 1;
+  return std::max(root.local().snapshots().highest, recoveries << kSnapshotCounterBits) + 1;
 }
 
 bool is_snapshot_over(const Tables& root, SnapshotNumber number) {
   return !root.settings().importing && number < next_snapshot_number(root) &&
-         !root.snapshots().records.contains(number);
+         !root.local().snapshots().records.contains(number);
 }
 
 Error no_such_snapshot(SnapshotNumber number) {
@@ -93,7 +94,7 @@ Result<> check_new_snapshot(const Tables& root, const CreateTreeSnapshot& wanted
   TRY_VOID(parse_path(wanted.path));
   TRY_VOID(check_snapshot_name(wanted.name));
   size_t complete = 0;
-  for (const auto& [number, other] : root.snapshots().records) {
+  for (const auto& [number, other] : root.local().snapshots().records) {
     if (!other.directory) continue;
     ++complete;
     if (other.name == wanted.name && other.path == wanted.path)
@@ -127,17 +128,18 @@ Response apply(Tables& tables, const EntryContext& entry, const CreateTreeSnapsh
                       .keep_until = operation.keep_until,
                       .origin = operation.origin,
                       .unsealed_files = cut.unsealed_files};
-  const auto& records = tables.snapshots().records;
-  const bool has_all_rows = tables.owns(kRootDirectory) && tables.owns_slot(Slot(kSlots - 1));
+  const auto& records = tables.local().snapshots().records;
+  const bool has_all_rows =
+      tables.local().owns(kRootDirectory) && tables.local().owns_slot(Slot(kSlots - 1));
   if (cut.number == 0 && has_all_rows) {
     TRY(directory, directory_to_snapshot(tables, operation.path));
     record.number = next_snapshot_number(tables);
     record.directory = directory;
-    tables.begin_tree_snapshot(record);
+    tables.store().begin_tree_snapshot(record);
   } else if (records.contains(cut.number) && !records.at(cut.number).directory) {
     if (record.origin == SnapshotOrigin::kExport)
       record.deleted_since = records.at(cut.number).deleted_since;
-    tables.put_row(key::tree_snapshot(record.number), encode(record));
+    tables.store().put_row(key::tree_snapshot(record.number), encode(record));
   } else {
     return fail(Code::kUnavailable,
                 "the metadata groups changed while the snapshot was taken; try again");
@@ -147,8 +149,8 @@ Response apply(Tables& tables, const EntryContext& entry, const CreateTreeSnapsh
 
 Response apply(Tables& tables, const EntryContext& entry, const DeleteTreeSnapshot& operation) {
   TRY_VOID(check_manages_snapshots(entry));
-  const auto found = tables.snapshots().records.find(operation.number);
-  if (found == tables.snapshots().records.end() || !found->second.directory)
+  const auto found = tables.local().snapshots().records.find(operation.number);
+  if (found == tables.local().snapshots().records.end() || !found->second.directory)
     return fail(no_such_snapshot(operation.number));
   if (const int64_t left = seconds_still_kept(tables, found->second, entry.wall); left > 0)
     return fail(Code::kDenied,
@@ -158,16 +160,17 @@ Response apply(Tables& tables, const EntryContext& entry, const DeleteTreeSnapsh
   // Mutant M5703: an export does not keep the blocks of a snapshot that is deleted after it.
   if (found->second.origin != SnapshotOrigin::kExport && !MUTANT("M5703"))
     keep_for_exports(tables, operation.number);
-  tables.put_row(key::tree_snapshot(operation.number), std::nullopt);
+  tables.store().put_row(key::tree_snapshot(operation.number), std::nullopt);
   return Done{};
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const StepTreeSnapshots& operation) {
   if (operation.create) return apply(tables, entry, *operation.create);
   if (operation.remove != 0) return apply(tables, entry, DeleteTreeSnapshot{operation.remove});
-  if (const auto& begun = operation.begin; begun && begun->number > tables.snapshots().highest) {
-    TRY_VOID(Tables::check(key::tree_snapshot(begun->number), encode(*begun)));
-    tables.begin_tree_snapshot(*begun);
+  if (const auto& begun = operation.begin;
+      begun && begun->number > tables.local().snapshots().highest) {
+    TRY_VOID(check_stored_row(key::tree_snapshot(begun->number), encode(*begun)));
+    tables.store().begin_tree_snapshot(*begun);
   }
   for (const SnapshotNumber number : operation.forget) forget_tree_snapshot(tables, number);
   for (const std::string& old : operation.prune) prune_old_row(tables, old);
@@ -175,9 +178,9 @@ Response apply(Tables& tables, const EntryContext& entry, const StepTreeSnapshot
 }
 
 QueryResponse answer_query(const Tables& tables, const TreeSnapshotsQuery& query) {
-  if (!tables.owns(kRootDirectory)) return Referral{};
+  if (!tables.local().owns(kRootDirectory)) return Referral{};
   TreeSnapshotListing page;
-  const auto& records = tables.snapshots().records;
+  const auto& records = tables.local().snapshots().records;
   for (auto at = records.upper_bound(query.after); at != records.end() && page.next == 0; ++at) {
     if (!at->second.directory || (!query.name.empty() && at->second.name != query.name)) continue;
     page.snapshots.push_back(at->second);

@@ -11,7 +11,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// Of the root group. Numbers grow with the incarnation, so a recovery repeats none.
+// `root` is the root group. Snapshot numbers grow with the incarnation, so a recovery repeats none.
 SnapshotNumber next_snapshot_number(const Tables& root);
 // Whether the snapshot was deleted or given up. A replica that is behind says no.
 bool is_snapshot_over(const Tables& root, SnapshotNumber number);
@@ -19,7 +19,7 @@ Error no_such_snapshot(SnapshotNumber number);
 
 // The refusals of CreateTreeSnapshot that do not depend on the tree.
 Result<> check_new_snapshot(const Tables& root, const CreateTreeSnapshot& wanted);
-// kNotFound; kPrecondition for a file.
+// The directory at the path. kNotFound, or kPrecondition for a file.
 Result<InodeId> directory_to_snapshot(const Tables& tables, std::string_view path);
 
 Response apply(Tables& tables, const EntryContext& entry, const CreateTreeSnapshot& operation);

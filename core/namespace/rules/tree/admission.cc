@@ -13,6 +13,8 @@
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/layouts.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -26,7 +28,7 @@ std::string_view bucket_of_path(std::string_view path) {
 
 std::set<InodeId> directories_of_links(const Tables& tables, const FileRow& row) {
   std::set<InodeId> out;
-  if (!tables.has_admission()) return out;
+  if (!has_admission(tables)) return out;
   for (const FileHandle link : row.posix.links)
     out.insert(tables.file(link)->posix.place->directory);
   return out;
@@ -35,7 +37,7 @@ std::set<InodeId> directories_of_links(const Tables& tables, const FileRow& row)
 // The nearest directory above the name that has a quota of bytes; 0: none.
 InodeId nearest_byte_quota(const Tables& tables, const Resolved& place) {
   // Mutant M3004: a hard link passes a quota.
-  if (!tables.has_admission() || !tables.any_quota() || MUTANT("M3004")) return {};
+  if (!has_admission(tables) || !any_quota(tables) || MUTANT("M3004")) return {};
   for (const InodeId above : directories_from(tables, place.parent()))
     if (tables.directory(above)->quota.bytes) return above;
   return {};
@@ -87,7 +89,7 @@ LayoutInForce layout_of_new_bytes(const Tables& tables, InodeId directory, const
                     .cell_bytes = cell_bytes_of(tables, row.cell_bytes)};
   const auto meet = [&](const LayoutInForce& demanded) {
     if (out.encryption_key.empty()) out.encryption_key = demanded.encryption_key;
-    if (!tables.has_admission()) return;
+    if (!has_admission(tables)) return;
     if (out.policy.is_weaker_than(demanded.policy)) out.policy = demanded.policy;
     out.content_mode = std::max(out.content_mode, demanded.content_mode);
   };
@@ -100,22 +102,22 @@ LayoutInForce layout_of_new_bytes(const Tables& tables, InodeId directory, const
 Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& row,
                       const Growth& growth) {
   TRY_VOID(check_quota(tables, directory, growth));
-  if (!tables.any_quota() || growth.more.bytes <= growth.less.bytes) return {};
+  if (!any_quota(tables) || growth.more.bytes <= growth.less.bytes) return {};
   for (const InodeId other : directories_of_links(tables, row))
     TRY_VOID(check_quota_of_moves(tables, {{directory, growth.more}}, other, {}));
   return {};
 }
 
 Use freed_with(const Tables& tables, const DentryRow& name) {
-  Use freed = tables.use_of(name);
-  if (tables.has_admission() && name.kind == EntryKind::kFile &&
+  Use freed = use_of(tables, name);
+  if (has_admission(tables) && name.kind == EntryKind::kFile &&
       tables.file(name.file())->posix.is_linked())
     freed.bytes = 0;
   return freed;
 }
 
 bool is_frozen_by_links(const Tables& tables, const FileRow& row) {
-  if (!tables.has_admission() || row.posix.links.empty() || !tables.any_versioning()) return false;
+  if (!has_admission(tables) || row.posix.links.empty() || !any_versioning(tables)) return false;
   std::set<InodeId> directories = directories_of_links(tables, row);
   directories.insert(row.posix.place->directory);
   const auto keeps_versions = [&](InodeId directory) {
@@ -126,7 +128,7 @@ bool is_frozen_by_links(const Tables& tables, const FileRow& row) {
 
 placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
                                  std::span<const Extent> extents) {
-  if (!tables.has_admission()) return policy;
+  if (!has_admission(tables)) return policy;
   for (const Extent& extent : extents) {
     const placement::Policy stored = stored_policy(tables, extent);
     if (stored.is_weaker_than(policy)) policy = stored;
@@ -140,7 +142,7 @@ Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const F
                       std::span<const Extent> extents, std::string_view path) {
   TRY_VOID(check_encrypted_for(layout, source, path));
   // Mutant M3000: a copy shares blocks that are weaker than its directory.
-  if (!tables.has_admission() || MUTANT("M3000")) return {};
+  if (!has_admission(tables) || MUTANT("M3000")) return {};
   const bool has_all = source.spans().empty() && extents.size() == source.extents.size();
   const placement::Policy stored =
       weakest_policy(tables, has_all ? layout.policy : source.policy, extents);
@@ -152,13 +154,13 @@ Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const F
 }
 
 bool has_weakest_block(const Tables& tables, const FileRow& row, std::span<const Extent> extents) {
-  return tables.has_admission() && std::ranges::any_of(extents, [&](const Extent& extent) {
+  return has_admission(tables) && std::ranges::any_of(extents, [&](const Extent& extent) {
            return !row.policy.is_weaker_than(stored_policy(tables, extent));
          });
 }
 
 void raise_policy(const Tables& tables, placement::Policy demanded, FileRow& row) {
-  if (!tables.has_admission() || !row.spans().empty() ||
+  if (!has_admission(tables) || !row.spans().empty() ||
       row.extents.size() > limits::kBlocksPerLocation ||
       has_weakest_block(tables, row, row.extents))
     return;
@@ -180,7 +182,7 @@ Result<> admit_move(const Tables& tables, const Rename& operation, const Resolve
                     const Resolved& to) {
   TRY_VOID(check_encrypted_move(tables, operation, from, to));
   if (from.entry->kind == EntryKind::kFile) return {};
-  TRY_VOID(tables.check_place_of_tree(operation.to));
+  TRY_VOID(check_place_of_tree(tables, operation.to));
   TRY_VOID(admit_links_of_tree(tables, operation, from, to));
   return check_tree_move(tables, operation, from, to);
 }
@@ -203,14 +205,14 @@ void keep_rights(const Asker* asker, const FileRow& replaced, bool is_copy,
 }
 
 bool drop_set_id_bits(const Tables& tables, InodeAttributes& attributes) {
-  if (!tables.has_admission() || !attributes.mode) return false;
+  if (!has_admission(tables) || !attributes.mode) return false;
   const uint16_t mode = without_set_id_bits(*attributes.mode);
   return std::exchange(*attributes.mode, mode) != mode;
 }
 
 void drop_foreign_set_id_bits(const Tables& tables, const Asker* asker,
                               InodeAttributes& attributes) {
-  if (!tables.has_admission() || asker == nullptr || asker->root || !attributes.mode) return;
+  if (!has_admission(tables) || asker == nullptr || asker->root || !attributes.mode) return;
   if (attributes.owner != asker->user) *attributes.mode &= 03777;
   if (std::ranges::count(asker->groups, attributes.group) == 0) *attributes.mode &= 05777;
 }

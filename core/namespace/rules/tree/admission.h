@@ -25,7 +25,7 @@ LayoutInForce layout_of_new_bytes(const Tables& tables, InodeId directory, const
 Result<> admit_growth(const Tables& tables, InodeId directory, const FileRow& row,
                       const Growth& growth);
 
-// The room that a quota regains when the name goes. Hard links keep the bytes of their file.
+// The usage that a quota regains when the name is removed. Hard links keep their file's bytes.
 Use freed_with(const Tables& tables, const DentryRow& name);
 
 // Whether the bytes must not change, because the file has hard links and a name where versions are
@@ -44,9 +44,9 @@ placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
 Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const FileRow& source,
                       std::span<const Extent> extents, std::string_view path);
 
-// Whether any of these blocks is as weak as the row says.
+// Whether any of these blocks has a storage policy as weak as the policy in the file's row.
 bool has_weakest_block(const Tables& tables, const FileRow& row, std::span<const Extent> extents);
-// Keeps the row's storage policy that of its weakest block, once the weak blocks have gone.
+// Raises the row's storage policy to that of its weakest block, after weaker blocks were replaced.
 void raise_policy(const Tables& tables, placement::Policy demanded, FileRow& row);
 
 // --- Names ---
@@ -66,9 +66,9 @@ Result<> admit_move(const Tables& tables, const Rename& operation, const Resolve
 void keep_rights(const Asker* asker, const FileRow& replaced, bool is_copy,
                  InodeAttributes& attributes);
 
-// For new bytes or a new owner, where no kernel decides. True if the mode changed.
+// Clears setuid and setgid after a write or a new owner, as a kernel would. True if they were set.
 bool drop_set_id_bits(const Tables& tables, InodeAttributes& attributes);
-// For a mode that `asker` chooses: a user lends a program only their own name and groups.
+// Clears setuid unless the caller owns the file, and setgid unless the caller is in its group.
 void drop_foreign_set_id_bits(const Tables& tables, const Asker* asker,
                               InodeAttributes& attributes);
 

@@ -25,6 +25,7 @@
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -233,7 +234,7 @@ Result<> check_quota_of_join(const Tables& tables, const Found& target,
 // bucket, its ACL.
 InodeAttributes attributes_of_copy(const Tables& tables, const Copy& operation, FileRow source) {
   if (operation.attributes) return *operation.attributes;
-  if (tables.keeps_objects()) {
+  if (keeps_objects(tables)) {
     drop_foreign_acl(operation.from, operation.to, source);
     forget_upload(operation.from, source);
   }
@@ -259,12 +260,12 @@ void note_truncated_blocks(Tables& tables, FileHandle file, const std::vector<Ex
 
 void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from, FileHandle to) {
   for (const Extent& extent : extents) {
-    if (tables.rewrites().contains(RewriteReason::kCut, extent.block.value))
-      tables.note_cut(extent.block, to);
+    if (tables.local().rewrites().contains(RewriteReason::kCut, extent.block.value))
+      tables.store().note_cut(extent.block, to);
     // A copy out of a tree snapshot has to find the block's new file.
-    if (tables.snapshots().any()) share_block(tables, extent.block, to, to);
+    if (tables.local().snapshots().any()) share_block(tables, extent.block, to, to);
     if (!tables.referrer(extent.block, from)) continue;  // not shared: the one referrer has no row
-    tables.erase_referrer(extent.block, from);
+    tables.erase(key::referrer(extent.block, from));
     tables.put(extent.block, to.file, {.home = to.home});
   }
 }
@@ -281,7 +282,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Copy& operation)
   InodeAttributes asked = attributes_of_copy(tables, operation, source.row);
   if (entry.asker != nullptr) {
     asked.owner.clear();
-    if (!tables.has_admission() || !operation.attributes ||
+    if (!has_admission(tables) || !operation.attributes ||
         std::ranges::count(entry.asker->groups, asked.group) == 0)
       asked.group.clear();
   }
@@ -370,14 +371,14 @@ Response apply(Tables& tables, const EntryContext& entry, const Concatenate& ope
   target.change.begin_version(tables, entry, row);
   for (Found& source : sources) {
     source.change.unlink(tables, entry);
-    if (tables.serves_mounts() || tables.is_pinned(source.file)) {
+    if (tables.settings().serves_mounts || tables.is_pinned(source.file)) {
       for (const Extent& extent : source.row.extents)
         share_block(tables, extent.block, source.file, target.file);
       drop_file(tables, entry, slot_of(source.file.home), source.file);
       continue;
     }
     hand_over(tables, source.row.extents, source.file.file, target.file);
-    tables.erase_file(source.file);
+    tables.erase(key::file(source.file));
   }
   const size_t first = target.row.extents.size();
   target.row = std::move(row);

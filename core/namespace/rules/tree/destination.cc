@@ -14,6 +14,8 @@
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
@@ -92,10 +94,10 @@ std::string_view Destination::name() const {
 }
 
 FileHandle Destination::new_upload(Tables& tables) const {
-  if (part_ && tables.has_admission() && layout().content_mode == ContentMode::kDedup &&
+  if (part_ && has_admission(tables) && layout().content_mode == ContentMode::kDedup &&
       volume_of(tables, key_->deepest()) != volume_of(tables, home()))
-    return tables.new_file(key_->deepest(), key_->names[key_->live - 1]);
-  return tables.new_file(home(), name());
+    return allocate_file(tables, key_->deepest(), key_->names[key_->live - 1]);
+  return allocate_file(tables, home(), name());
 }
 
 std::optional<Response> Destination::refusal() const {
@@ -120,11 +122,11 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
   const bool is_copy = of_other_file || (origin == Origin::kRequest && object_ && asked.mode);
   const bool keeps_rights = is_copy || (origin == Origin::kRequest && !asked.mode);
   // Mutant M3005: a put of an object resets the file's owner and mode.
-  if (tables.has_admission() && keeps_rights && !(object_ && MUTANT("M3005")))
+  if (has_admission(tables) && keeps_rights && !(object_ && MUTANT("M3005")))
     if (const auto old = replaced_row(tables)) keep_rights(entry.asker, *old, is_copy, asked);
   if (keep_ && !object_)
     version_ = find_label(asked.labels, LabelKind::kXattr, kVersionLabel).value_or("");
-  if (tables.keeps_objects() && !keep_) {
+  if (keeps_objects(tables) && !keep_) {
     erase_label(asked.labels, LabelKind::kXattr, kVersionLabel);
     erase_label(asked.labels, LabelKind::kXattr, kMarkerLabel);
   }
@@ -134,7 +136,7 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
     return old && !check_attributes(old->attributes);
   };
   const bool wide = object_ || origin == Origin::kSnapshot ||
-                    (tables.keeps_objects() && (of_other_file || replaces_wide()));
+                    (keeps_objects(tables) && (of_other_file || replaces_wide()));
   return attributes_of_new_file(tables, entry, std::move(asked),
                                 wide ? kObjectLabelBounds : kFileLabelBounds);
 }
@@ -161,10 +163,10 @@ Result<> Destination::check_growth(const Tables& tables, const EntryContext& ent
   if (!key_) return metadata::check_growth(tables, target_, length, keep_);
   if (part_) {
     TRY_VOID(metadata::check_growth(tables, target_, length));
-    if (!tables.any_quota()) return {};
+    if (!any_quota(tables)) return {};
     // The object that the parts will make has to fit its own directory, too.
     from = target_.parent();
-    length += tables.use(from).bytes - (target_.entry ? tables.use_of(*target_.entry).bytes : 0);
+    length += tables.use(from).bytes - (target_.entry ? use_of(tables, *target_.entry).bytes : 0);
   }
   const auto lost = check_new_version(tables, entry, *key_, version_);
   if (!lost && !part_) return fail(lost.error());
@@ -196,7 +198,7 @@ Reply Destination::link(Tables& tables, const EntryContext& entry, FileHandle fi
     return Done{};
   }
   if (origin_ != Origin::kOwn && !rewritten_ && !part_ && row.posix.type != FileType::kSymlink &&
-      tables.has_default_acl(home())) {
+      has_default_acl(tables, home())) {
     // A default ACL would widen the rights of a replaced file.
     const auto old = replaced_row(tables);
     if (!old || !old->attributes.mode || old->posix.type != FileType::kRegular)

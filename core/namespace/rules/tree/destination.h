@@ -41,31 +41,32 @@ class Destination {
   InodeId home() const { return key_ && !part_ ? key_->deepest() : target_.parent(); }
   // The name in that directory that leads to the file.
   std::string_view name() const;
-  // The row of an upload to here. Its home decides whose blocks it may share.
+  // Allocates the handle of an upload to this destination. The upload's home directory decides
+  // whose blocks it may share.
   FileHandle new_upload(Tables& tables) const;
   bool keeps_versions() const { return key_ && key_->keeps_versions(); }
 
   // Where the attributes asked for come from. That decides whether the rights of a replaced file
   // stay.
   enum class Origin : uint8_t {
-    kRequest,   // they stay unless the request names a mode
-    kSource,    // of a copy: they stay
-    kOwn,       // the file is moved here, or created by a mount: they go
+    kRequest,   // the old rights stay unless the request names a mode
+    kSource,    // the source of a copy: the old rights stay
+    kOwn,       // the file is moved here, or created by a mount: the old rights go
     kSnapshot,  // as kOwn, and the labels may be an object's
   };
   // The attributes that the new file gets, from those asked for. Errors: kInvalid, kTooLarge.
   Result<InodeAttributes> attributes(const Tables& tables, const EntryContext& entry,
                                      InodeAttributes asked, Origin origin = Origin::kRequest);
-  // As bytes_of_put().
+  // Checks the data of a put against this destination's encryption; see bytes_of_put().
   Result<PutBytes> bytes(const Tables& tables, const std::optional<KeyReference>& key,
                          uint64_t stored_bytes) const;
-  // kTooLarge: no ids are left.
+  // kTooLarge: the slot has no unused ids for the new file or its directories.
   Result<> check_room(const Tables& tables) const;
   // kNoSpace: a quota is exceeded. kDenied: a locked version would be lost. `from`: a directory
   // that already counts the bytes.
   Result<> check_growth(const Tables& tables, const EntryContext& entry, uint64_t length,
                         InodeId from = {}) const;
-  // The last check (kDenied), and the first write.
+  // Creates the directories that link() needs. It can still fail with kDenied, before any write.
   Result<> prepare(Tables& tables, const EntryContext& entry);
   // Writes the row, links the file, and keeps or drops the replaced file. Returns the answer.
   Reply link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row,

@@ -22,6 +22,8 @@
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/resolve.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -44,13 +46,13 @@ Response accept_existing(const Tables& tables, const MakeDirectory& operation,
 Response make_packs(Tables& tables, const EntryContext& entry) {
   const std::string_view name = kPacksDirectory.substr(1);
   const bool taken = tables.dentry(kRootDirectory, name).has_value();
-  if (tables.packs()) return Done{};
+  if (tables.unguarded().usage().packs()) return Done{};
   if (taken) {
     return fail(Code::kExists,
                 "{} exists, but DogFS did not make it; the cluster needs this name: move it away",
                 kPacksDirectory);
   }
-  const InodeId id = tables.new_directory(kRootDirectory, name);
+  const InodeId id = allocate_directory(tables, kRootDirectory, name);
   tables.put(id, DirectoryRow{.parent = kRootDirectory,
                               .policy = {},
                               .modified = entry.wall,
@@ -114,7 +116,7 @@ Result<> check_target(const Tables& tables, const Rename& operation, const Dentr
 // An empty bucket is more than an empty directory: it may have an owner, a policy and object lock.
 Result<> check_no_bucket_replaced(const Tables& tables, const Rename& operation,
                                   const Resolved& to) {
-  if (!tables.keeps_objects() || to.parent() != kRootDirectory) return {};
+  if (!keeps_objects(tables) || to.parent() != kRootDirectory) return {};
   const auto row = tables.directory(to.entry->id);
   const auto of_bucket = [](const Label& label) {
     return label.name.starts_with("s3.") && label.name != kImpliedLabel && label.name != kOwnLabel;
@@ -162,10 +164,10 @@ void take_away(Tables& tables, const EntryContext& entry, InodeId parent, std::s
 
 Response move_name(Tables& tables, const EntryContext& entry, const Rename& operation,
                    Resolved& from, const Resolved& to) {
-  if (tables.any_quota()) {
+  if (any_quota(tables)) {
     const bool goes = to.entry && !is_kept(tables, operation.keep, to.entry);
     const Use replaced = goes ? freed_with(tables, *to.entry) : Use();
-    TRY_VOID(check_quota_of_moves(tables, {{from.parent(), tables.use_of(*from.entry)}},
+    TRY_VOID(check_quota_of_moves(tables, {{from.parent(), use_of(tables, *from.entry)}},
                                   to.parent(), replaced));
   }
   TRY(former, place_of_former(tables, entry, operation.keep, to.entry, operation.to));
@@ -177,7 +179,7 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
   }
   tables.erase_dentry(from.parent(), from.name);
   from.entry->removed.reset();  // taken back
-  if (from.entry->kind == EntryKind::kFile && tables.keeps_objects()) {
+  if (from.entry->kind == EntryKind::kFile && keeps_objects(tables)) {
     FileRow row = *tables.file(from.entry->file());
     const bool had_acl = drop_foreign_acl(operation.from, operation.to, row);
     if (had_acl) ++row.changes;
@@ -197,7 +199,7 @@ Response move_name(Tables& tables, const EntryContext& entry, const Rename& oper
 
 InodeId make_directory_below(Tables& tables, const EntryContext& entry, InodeId parent,
                              std::string_view name, std::optional<placement::Policy> policy) {
-  const InodeId id = tables.new_directory(parent, name);
+  const InodeId id = allocate_directory(tables, parent, name);
   InodeAttributes attributes = made_by(entry.asker, {});
   if (!is_bookkeeping((parent == kRootDirectory ? "/" : "") + std::string(name)))
     inherit_acl(tables, parent, EntryKind::kDirectory, attributes);
@@ -258,7 +260,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   TRY_VOID(check_no_user_enabled(tables, operation.to, to));
   TRY_VOID(check_trash_stays(tables, operation.from));
   TRY_VOID(check_not_in_trash(tables, operation.to));
-  if (tables.packs()) TRY_VOID(check_not_in_packs(tables, operation.from));
+  if (tables.unguarded().usage().packs()) TRY_VOID(check_not_in_packs(tables, operation.from));
   TRY_VOID(check_not_in_packs(tables, operation.to));
   TRY_VOID(check_directory(tables, entry.asker, from.parent(), Access::kWrite, operation.from));
   TRY_VOID(check_directory(tables, entry.asker, to.parent(), Access::kWrite, operation.to));
@@ -277,7 +279,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Rename& operatio
   if (operation.version) {
     TRY_VOID(check_version(tables, to.entry, *operation.version, operation.to));
   }
-  if (tables.serves_mounts() && !tree) {
+  if (tables.settings().serves_mounts && !tree) {
     if (to.entry && is_same_file(tables, *from.entry, *to.entry)) return Done{};
     if (const auto row = tables.file(from.entry->file());
         row->posix.is_linked() && !admits_link(tables, operation.from, from, operation.to, to))
@@ -299,7 +301,7 @@ Response apply(Tables& tables, const EntryContext& entry, const Remove& operatio
   }
   TRY_VOID(check_not_trash(entry.asker, operation.path));
   TRY_VOID(check_no_user_enabled(tables, operation.path, target));
-  if (tables.packs()) TRY_VOID(check_not_in_packs(tables, operation.path));
+  if (tables.unguarded().usage().packs()) TRY_VOID(check_not_in_packs(tables, operation.path));
   TRY_VOID(check_directory(tables, entry.asker, target.parent(), Access::kWrite, operation.path));
   TRY_VOID(check_sticky(tables, entry.asker, target.parent(), target.entry, operation.path));
   if (operation.version) TRY_VOID(check_removed_version(tables, operation, target));

@@ -19,6 +19,8 @@
 #include "core/namespace/rules/tree/permissions.h"
 #include "core/namespace/rules/tree/quota.h"
 #include "core/namespace/rules/tree/trash.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 
@@ -66,7 +68,7 @@ Result<Resolved> file_place(const Tables& tables, const EntryContext& entry,
 
 Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t length,
                       const std::optional<Keep>& keep) {
-  if (!tables.any_quota()) return {};
+  if (!any_quota(tables)) return {};
   const bool goes = target.entry && !is_kept(tables, keep, target.entry);
   const Growth growth{.more = {.bytes = length, .entries = 1},
                       .less = goes ? freed_with(tables, *target.entry) : Use()};
@@ -74,7 +76,7 @@ Result<> check_growth(const Tables& tables, const Resolved& target, uint64_t len
 }
 
 Result<> check_room(const Tables& tables, const Resolved& target, std::string_view path) {
-  if (tables.has_inodes(slot_of(target.parent()))) return {};
+  if (tables.local().groups().has_inodes(slot_of(target.parent()))) return {};
   return fail(
       Code::kTooLarge,
       "the directory of {} has used up its file numbers; put the file into another directory",
@@ -127,7 +129,7 @@ Response apply(Tables& tables, const EntryContext& entry, const PutInline& opera
                                           .cell_bytes = operation.cell_bytes}));
   TRY_VOID(to.prepare(tables, entry));
 
-  const FileHandle file = tables.new_file(to.home(), to.name());
+  const FileHandle file = allocate_file(tables, to.home(), to.name());
   FileRow row = published_row(tables, entry, layout, attributes, operation.modified);
   row.content = operation.content;
   row.segments = std::move(bytes.segments);
@@ -151,12 +153,11 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
     DirectoryRow row = *tables.directory(target.entry->id);
     const bool versioned = versioning_of(row.attributes.labels) != Versioning::kNever;
     TRY(changed, changed_attributes(entry.asker, kind, row.attributes, operation));
-    if (tables.has_admission() && tables.implied(target.entry->id) &&
+    if (has_admission(tables) && tables.traits(target.entry->id).implied &&
         changed.labels.size() < limits::kLabelsMax &&
         (changed.owner != row.attributes.owner || changed.group != row.attributes.group))
       set_label(changed.labels, LabelKind::kXattr, kGivenLabel, "");
-    if (versioned && versioning_of(changed.labels) == Versioning::kNever &&
-        tables.keeps_objects()) {
+    if (versioned && versioning_of(changed.labels) == Versioning::kNever && keeps_objects(tables)) {
       return fail(Code::kDenied, "{} keeps versions, which can only be suspended",
                   shown(operation.path));
     }
@@ -178,7 +179,7 @@ Response apply(Tables& tables, const EntryContext& entry, const SetAttributes& o
     TRY_VOID(check_ordinary_file(row, operation.path, "locked"));
   row.attributes = std::move(changed);
   row.modified = operation.modified.value_or(row.modified);
-  if (tables.serves_mounts()) row.posix.changed = entry.wall;
+  if (tables.settings().serves_mounts) row.posix.changed = entry.wall;
   ++row.changes;
   tables.resize(target.parent(), target.entry->file(), row);
   return Done{};

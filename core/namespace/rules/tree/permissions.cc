@@ -163,7 +163,8 @@ Result<> check_access(const Asker* asker, const InodeAttributes& attributes, Ent
 
 Result<> check_directory(const Tables& tables, const Asker* asker, InodeId directory, Access access,
                          std::string_view path) {
-  if (asker == nullptr || (access == Access::kEnter && tables.lets_all_enter(directory))) return {};
+  if (asker == nullptr || (access == Access::kEnter && tables.traits(directory).lets_all_enter))
+    return {};
   const auto row = tables.directory(directory);
   CHECK(row.has_value(), "directory {} has a name and no row", directory);
   return check_access(asker, row->attributes, EntryKind::kDirectory, access, path);
@@ -171,7 +172,7 @@ Result<> check_directory(const Tables& tables, const Asker* asker, InodeId direc
 
 Result<> check_sticky(const Tables& tables, const Asker* asker, InodeId directory,
                       const std::optional<DentryRow>& entry, std::string_view path) {
-  if (asker == nullptr || asker->root || !entry || !tables.serves_mounts()) return {};
+  if (asker == nullptr || asker->root || !entry || !tables.settings().serves_mounts) return {};
   const InodeAttributes above = tables.directory(directory)->attributes;
   if ((above.mode.value_or(0) & kStickyBit) == 0 || is_owner(*asker, above)) return {};
   if (is_owner(*asker, entry->kind == EntryKind::kFile ? tables.file(entry->file())->attributes
@@ -207,7 +208,7 @@ InodeAttributes made_by(const Asker* asker, InodeAttributes attributes) {
 
 void inherit_acl(const Tables& tables, InodeId directory, EntryKind kind, InodeAttributes& inode) {
   // Mutant M3701: a new file ignores the default ACL of its directory.
-  if (!tables.has_default_acl(directory) || !inode.protection.acl.empty() || MUTANT("M3701"))
+  if (!has_default_acl(tables, directory) || !inode.protection.acl.empty() || MUTANT("M3701"))
     return;
   const InodeAttributes above = tables.directory(directory)->attributes;
   const bool is_directory = kind == EntryKind::kDirectory;

@@ -3,12 +3,14 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/permissions.h"
+#include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 
 bool has_room_for_lease(const Tables& tables, LeaseKind kind) {
   const bool by_kind = tables.settings().settings.cluster_version >= kLeaseKindsVersion;
-  return (by_kind ? tables.leases(kind) : tables.uploads().size()) < limits::kUploadsMax;
+  return (by_kind ? tables.unguarded().leases().count(kind)
+                  : tables.unguarded().leases().uploads().size()) < limits::kUploadsMax;
 }
 
 Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operation) {
@@ -18,15 +20,15 @@ Response apply(Tables& tables, const EntryContext& entry, const HoldFile& operat
   TRY_VOID(
       check_access(entry.asker, pinned->attributes, EntryKind::kFile, Access::kRead, "the file"));
   const Slot slot = slot_of(operation.file.file);
-  if (!has_room_for_lease(tables, LeaseKind::kPin) || !tables.has_inodes(slot))
+  if (!has_room_for_lease(tables, LeaseKind::kPin) || !tables.local().groups().has_inodes(slot))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
   std::optional<uint64_t> cuts;
-  if (tables.serves_mounts()) {
+  if (tables.settings().serves_mounts) {
     cuts = hold_contents(operation.file, *pinned, operation.contents);
     if (!cuts) return fail(Code::kNotFound, "file {} was changed", operation.file.file);
     tables.put(operation.file, *pinned);
   }
-  const FileHandle pin{operation.file.home, tables.new_inode(slot)};
+  const FileHandle pin{operation.file.home, allocate_inode(tables, slot)};
   const FileRow row{.state = FileState::kUpload,
                     .policy = pinned->policy,
                     .modified = entry.wall,

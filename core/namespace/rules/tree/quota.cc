@@ -6,6 +6,8 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/tree/resolve.h"
+#include "core/namespace/store/access/features.h"
+#include "core/namespace/store/groups/group_credits.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -33,8 +35,8 @@ std::optional<std::string> name_of(const Tables& tables, InodeId directory) {
   std::string after;
   for (size_t i = 0; i < kNamesTriedMax; ++i) {
     // A group holds the names of the directories above its own, and asks no other group for them.
-    auto entry = tables.shares_work() && !tables.in_transaction()
-                     ? tables.first_held_entry(above, after + '\0')
+    auto entry = shares_work(tables) && !in_transaction(tables)
+                     ? tables.local().first_held_entry(above, after + '\0')
                      : tables.next_entry(above, after);
     if (!entry) break;
     after = std::move(entry->name);
@@ -81,7 +83,7 @@ Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth
   const auto& [more, less] = growth;
   const Credit net{more.bytes - std::min(more.bytes, less.bytes),
                    more.entries - std::min(more.entries, less.entries)};
-  if (tables.has_credit(directory, net)) return {};
+  if (has_credit(tables, directory, net)) return {};
   const Use used = tables.use(directory);
   if (const auto need = excess(row->quota.bytes, used.bytes, more.bytes, less.bytes))
     return fail(refusal(tables, directory, bytes_text(need->most), bytes_text(need->used),
@@ -96,7 +98,8 @@ Result<> check_one(const Tables& tables, InodeId directory, const Growth& growth
 std::vector<InodeId> upwards(const Tables& tables, InodeId directory) {
   std::vector<InodeId> out;
   // The counter leaves out a group's copies of shared directories.
-  for (; directory && out.size() <= tables.counters().directories + tables.shared_directories();
+  for (; directory && out.size() <= tables.unguarded().counters().directories +
+                                        tables.unguarded().groups().shared_directories();
        directory = tables.parent(directory)) {
     out.push_back(directory);
   }
@@ -106,7 +109,7 @@ std::vector<InodeId> upwards(const Tables& tables, InodeId directory) {
 }  // namespace
 
 Result<> check_quota(const Tables& tables, InodeId directory, const Growth& growth) {
-  if (!tables.any_quota()) return {};
+  if (!any_quota(tables)) return {};
   for (const InodeId here : upwards(tables, directory)) {
     TRY_VOID(check_one(tables, here, growth));
   }
@@ -115,7 +118,7 @@ Result<> check_quota(const Tables& tables, InodeId directory, const Growth& grow
 
 Result<> check_quota_of_moves(const Tables& tables, const std::vector<Move>& moves, InodeId to,
                               const Use& less) {
-  if (!tables.any_quota()) return {};
+  if (!any_quota(tables)) return {};
   std::vector<std::vector<InodeId>> sources;
   for (const Move& move : moves) sources.push_back(upwards(tables, move.from));
   for (const InodeId here : upwards(tables, to)) {

@@ -94,7 +94,7 @@ std::optional<std::string> behind_foreign(std::string_view name) {
   return out;
 }
 
-void drop(Tables& tables, const EntryContext& entry, InodeId trash, const Tables::Entry& found) {
+void drop(Tables& tables, const EntryContext& entry, InodeId trash, const NamedDentry& found) {
   tables.erase_dentry(trash, found.name);
   if (found.dentry.kind == EntryKind::kDirectory) {
     drop_tree(tables, entry, slot_of(trash), found.dentry.id);
@@ -104,9 +104,9 @@ void drop(Tables& tables, const EntryContext& entry, InodeId trash, const Tables
 }
 
 // Names that are due, in order, at most one more than a step may drop.
-std::vector<Tables::Entry> due(const Tables& tables, InodeId trash) {
+std::vector<NamedDentry> due(const Tables& tables, InodeId trash) {
   const SettingsRow& settings = tables.settings();
-  std::vector<Tables::Entry> out;
+  std::vector<NamedDentry> out;
   std::optional<std::string> after = "";
   while (after && out.size() <= limits::kTrashStepMax) {
     auto found = next_to_expire(tables, trash, *after);
@@ -179,7 +179,7 @@ std::string remover_mark(const Asker& asker) { return remover(&asker) + '-'; }
 Result<bool> goes_to_trash(const Tables& tables, const Resolved& target) {
   if (tables.trash_seconds() == 0) return false;
   // The file stays under its other names.
-  if (tables.serves_mounts() && target.entry->kind == EntryKind::kFile &&
+  if (tables.settings().serves_mounts && target.entry->kind == EntryKind::kFile &&
       tables.file(target.entry->file())->posix.is_linked())
     return false;
   TRY_VOID(check_no_file(tables));
@@ -215,7 +215,7 @@ bool returns_from_trash(const Tables& tables, const Rename& operation) {
 }
 
 bool trash_pending(const Tables& tables) {
-  const auto trash = tables.own_top_directory(kName);
+  const auto trash = tables.local().own_top_directory(kName);
   return trash && tables.next_entry(*trash, "").has_value();
 }
 
@@ -253,7 +253,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AdvanceTrash& op
   settings.trash_clock = operation.to;
   tables.put(settings);
   release_retentions(tables, entry);
-  const auto trash = tables.own_top_directory(kName);
+  const auto trash = tables.local().own_top_directory(kName);
   if (!trash) return StepTaken{};
   auto entries = due(tables, *trash);
   const size_t step = trash_step(tables, entries);

@@ -1,6 +1,6 @@
 #pragma once
 // Which blocks a file has only a part of, as far as the rows of one group show it.
-// The function only reads rows; the rewriter's index (../rewrite_index.h) keeps its results.
+// The function only reads rows; RewriteIndex keeps its results.
 
 #include <vector>
 
@@ -9,8 +9,8 @@
 
 namespace dogfs::metadata {
 
-// Those whose live bytes are not counted yet. `with_foreign` adds the blocks of other groups that
-// may be cut: only a transaction can read their lengths.
+// The partly used blocks whose live bytes are not counted yet. `with_foreign` adds the blocks of
+// other groups that may be partly used: only a transaction can read their lengths.
 std::vector<BlockId> cut_blocks(const BTreeView& rows, const FileRow& file, bool with_foreign);
 
 }  // namespace dogfs::metadata

@@ -13,7 +13,8 @@ namespace dogfs::metadata {
 // Set in the index of a trash entry whose lowest 16 bits are the slot of its name.
 inline constexpr uint64_t kStampWithSlot = uint64_t{1} << 63;
 
-// `shared`: the mark of the directory, or null. Hidden names lie with the names they stand for.
+// The slot that stores a name. `shared` is the directory's mark, or null. A hidden name has the
+// slot of its visible name.
 Slot slot_of_name(InodeId directory, const SharedDirectory* shared, std::string_view name);
 SlotRange slots_of_names(InodeId directory, const SharedDirectory* shared);
 
@@ -29,7 +30,7 @@ inline FileHandle file_in(const key::Parsed& key) {
   return {InodeId(key.id), key::file_of(key.tail)};
 }
 
-// `shared`: for a name, the mark of its directory.
+// The slot that owns a row. For a name, `shared` is its directory's mark, or null.
 Slot owning_slot(const key::Parsed& key, const SharedDirectory* shared);
 // Whether every group holds the row, if it exists.
 bool is_everywhere(const key::Parsed& key, const SharedDirectory* shared);

@@ -15,22 +15,22 @@ class RowGuard {
   virtual ~RowGuard() = default;
 
   virtual void read(const std::string& key) = 0;
-  // The first row among these keys, which lie in these slots.
+  // Announces a read of the first row among these keys, which belong to these slots.
   virtual void read_first(const KeyInterval& keys, SlotRange slots) = 0;
-  // The bytes and entries below a directory.
+  // Announces a read of the bytes and entries below a directory.
   virtual void read_sum(InodeId directory) = 0;
-  // Whether any keys or versions lie below a directory.
+  // Announces a read of whether a directory has any objects or versions below it.
   virtual void read_holding(InodeId directory) { read_sum(directory); }
-  // The pins on a file, and the directory that names the file while it is appended to.
+  // Announces a read of a file's pins, or of its directory while it is appended to.
   virtual void read_facts(FileHandle file) = 0;
-  // The removals, retentions and old versions that wait for the leader's steps.
+  // Announces a read of the removals, retentions and old versions that wait for the leader.
   virtual void read_backlog() = 0;
 
-  // `resized_in` as in RowWrite.
+  // Announces that the row is written or erased. `resized_in` as in RowWrite.
   virtual void write(const std::string& key, InodeId resized_in) = 0;
-  // The entry gets a name, or loses it.
+  // Announces that the file or directory gets a name, or loses it.
   virtual void link(const DentryRow& entry) = 0;
-  // The sum of a directory changes.
+  // Announces a change of the bytes and entries below a directory.
   virtual void count(InodeId directory) = 0;
   // The operation allocates this id, so no row has it yet.
   virtual void give_out(uint64_t id, Tag kind) = 0;

@@ -7,7 +7,7 @@
 #include "core/namespace/api/path.h"
 #include "core/namespace/store/groups/holders.h"
 #include "core/namespace/store/groups/packing.h"
-#include "core/namespace/store/tables.h"
+#include "core/namespace/store/row_check.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -140,7 +140,7 @@ Result<> check_snapshot_row(const key::Parsed& key, std::string_view value) {
   if (!old) return damaged();
   if (value.empty() && is_tree_row(key::tag_of(old->key))) return {};
   TRY(row, decode<OldRow>(value));
-  return Tables::check(old->key, row.value);
+  return check_stored_row(old->key, row.value);
 }
 
 std::vector<BlockId> blocks_of_old_row(const key::Parsed& key, std::string_view value) {

@@ -18,7 +18,7 @@
 
 namespace dogfs::metadata {
 
-// A row as a snapshot shows it, with the place that only other rows could tell.
+// A row as a snapshot shows it, with the directory or the name that it had at that time.
 struct OldRow {
   std::string value = {};  // empty: there was no such row
   InodeId directory = {};  // of a file: the directory that had its name
@@ -42,12 +42,12 @@ std::string tree_snapshot(SnapshotNumber number);
 // Old rows sort by `key`, and then by number. `key` has at least an id and a tag.
 std::string old_row(std::string_view key, SnapshotNumber number);
 KeyInterval all_old_rows();
-// Of the tail of an old row's key. Nothing: it is malformed.
+// Parses the tail of an old row's key. Nothing: the tail is malformed.
 std::optional<OldKey> old_key_in(std::string_view tail);
-// Of whole, valid keys of old rows.
+// These two parse the whole key of an old row, which must be valid.
 OldKey old_key_of(std::string_view old);
 SnapshotNumber number_of_old(std::string_view old);
-// `other` may be any key.
+// Whether both keys are of old rows of the same row. `other` may be any key.
 bool is_same_old_key(std::string_view old, std::string_view other);
 
 }  // namespace key
@@ -70,7 +70,7 @@ Result<> check_snapshot_row(const key::Parsed& key, std::string_view value);
 std::vector<BlockId> blocks_of_old_row(const key::Parsed& key, std::string_view value);
 
 // The mark of a directory among a group's rows. A removed directory with spread names leaves its
-// mark as an old row, which says where the old rows of those names lie.
+// mark as an old row, which says where the old rows of those names are stored.
 std::optional<SharedDirectory> last_mark(const BTreeView& rows, InodeId directory);
 // The slot that owns a row of a tree, and its old rows.
 Slot last_owner(const BTreeView& rows, const key::Parsed& key);

@@ -9,6 +9,7 @@
 #include "core/namespace/rules/posix/inodes.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/store/snapshots/old_rows.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 #include "core/namespace/store/trash_names.h"
 
@@ -32,7 +33,8 @@ InodeId deepest_directory(const metadata::Tables& tables, std::string_view path)
 InodeId surviving_directory(const metadata::Tables& tables, InodeId directory,
                             metadata::SnapshotNumber snapshot) {
   for (size_t up = 0; up < limits::kPathDepthMax && !tables.directory(directory); ++up) {
-    const metadata::OldRow old = tables.row_at(snapshot, metadata::key::directory(directory));
+    const metadata::OldRow old =
+        row_at(tables.local(), snapshot, metadata::key::directory(directory));
     if (!old.exists()) break;
     directory = metadata::decode<metadata::DirectoryRow>(old.value)->parent;
   }
@@ -68,14 +70,14 @@ ConversionWalk::Found ConversionWalk::next(const metadata::Tables& tables) {
     part.blocks.push_back(old_.blocks.back());
     old_.blocks.pop_back();
   } while (!old_.blocks.empty() && part.blocks.size() < limits::kConversionStepMax &&
-           tables.owns_slot(slot_of(old_.blocks.back())));
+           tables.local().owns_slot(slot_of(old_.blocks.back())));
   return part;
 }
 
 ConversionWalk::Found ConversionWalk::next_name(const metadata::Tables& tables) {
   Level& level = levels_.back();
   const InodeId directory = level.directory;
-  auto entry = tables.first_held_entry(directory, level.from);
+  auto entry = tables.local().first_held_entry(directory, level.from);
   // The directory may have been moved out of the tree since the last call.
   if (!entry || (directory != trash_ && !level.removed_from && !policy_at(tables, directory))) {
     levels_.pop_back();
@@ -92,7 +94,7 @@ ConversionWalk::Found ConversionWalk::next_name(const metadata::Tables& tables) 
   if (name.kind == metadata::EntryKind::kFile)
     return metadata::FileStep{directory, std::move(entry->name), removed_from};
   const bool of_cluster =
-      name.id == trash_ || name.id == tables.packs() ||
+      name.id == trash_ || name.id == tables.local().usage().packs() ||
       (directory == metadata::kRootDirectory && entry->name == metadata::kUsersDirectory.substr(1));
   // Mutant M4102: a conversion leaves out the directories of its tree.
   if (of_cluster || MUTANT("M4102")) return {};
@@ -103,7 +105,7 @@ ConversionWalk::Found ConversionWalk::next_name(const metadata::Tables& tables) 
 
 void ConversionWalk::read_old_row(const metadata::Tables& tables) {
   namespace key = metadata::key;
-  const auto at = tables.rows().seek(*old_row_);
+  const auto at = tables.local().tree().seek(*old_row_);
   if (!at.valid() || at.key() >= key::all_old_rows().end) return old_row_.reset();
   old_row_ = std::string(at.key()) + '\0';
   auto blocks = metadata::blocks_of_old_row(*key::parse(at.key()), at.value());

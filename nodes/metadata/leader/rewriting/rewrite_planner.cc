@@ -13,6 +13,7 @@
 #include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/rules/rewriting/recoding.h"
 #include "core/namespace/rules/tree/layouts.h"
+#include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::nodes {
@@ -58,13 +59,14 @@ std::optional<PlannedRewrite> planned_move(const metadata::Tables& tables, Rewri
 
 // A guess from the block's first file.
 bool would_stay_for_snapshots(const metadata::Tables& tables, BlockId block) {
-  if (!tables.snapshots().any()) return false;
+  if (!tables.local().snapshots().any()) return false;
   const auto file = tables.first_referrer(block, {});
-  if (!file || !tables.owns(file->file) || tables.snapshots().named_blocks.contains(block))
+  if (!file || !tables.local().owns(file->file) ||
+      tables.local().snapshots().named_blocks.contains(block))
     return true;
-  const auto above = metadata::directories_from(tables, tables.directory_of_file(*file));
-  return tables.would_keep(*file) &&
-         std::ranges::any_of(tables.snapshots().records, [&](const auto& record) {
+  const auto above = metadata::directories_from(tables, directory_of_file(tables.local(), *file));
+  return would_keep(tables.local(), *file) &&
+         std::ranges::any_of(tables.local().snapshots().records, [&](const auto& record) {
            return std::ranges::count(above, record.second.directory) > 0;
          });
 }
@@ -72,7 +74,7 @@ bool would_stay_for_snapshots(const metadata::Tables& tables, BlockId block) {
 std::optional<PlannedRewrite> planned_emptying(const metadata::Tables& tables, RewriteReason reason,
                                                BlockId id) {
   const metadata::BlockRow block = *tables.block(id);
-  const uint64_t live = std::min(block.length, tables.rewrites().live_bytes(id));
+  const uint64_t live = std::min(block.length, tables.local().rewrites().live_bytes(id));
   if (live * 100 >= block.length * limits::kHeldLivePercentMin &&
       would_stay_for_snapshots(tables, id))
     return std::nullopt;
@@ -136,8 +138,9 @@ std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
   JoinableRanges seen;
   for (metadata::Extent& extent : row.extents)
     if (extent.length > most / limits::kJoinedExtentsMin ||
-        !tables.owns_slot(slot_of(extent.block)) || tables.appends().contains(extent.block) ||
-        tables.formers().contains(extent.block) || !add_joinable(seen, row, extent))
+        !tables.local().owns_slot(slot_of(extent.block)) ||
+        tables.local().work().appends().contains(extent.block) ||
+        tables.local().work().formers().contains(extent.block) || !add_joinable(seen, row, extent))
       extent.length = 0;
   std::vector<metadata::MovedRange> ranges;
   metadata::RewriteTarget target;
@@ -157,7 +160,7 @@ std::optional<PlannedRewrite> planned_join(const metadata::Tables& tables,
 }
 
 bool is_worth_a_round(RewriteReason reason, const RewritePlanner::Moment& moment) {
-  const metadata::RewriteIndex& index = moment.tables.rewrites();
+  const metadata::RewriteIndex& index = moment.tables.local().rewrites();
   if (reason == RewriteReason::kInline)
     return moment.cold && index.inline_bytes() >= moment.inline_batch_bytes;
   if (reason == RewriteReason::kTiny)
@@ -180,7 +183,7 @@ void RewritePlanner::plan(Reason reason, const Moment& moment, metadata::RowBudg
   if (!round.after && (moment.now < round.next || !is_worth_a_round(reason, moment))) return;
   const uint64_t live_percent_min =
       moment.scarce ? limits::kScarceLivePercentMin : limits::kPackLivePercentMin;
-  const metadata::RewriteIndex::Queue& queue = moment.tables.rewrites().queue(reason);
+  const metadata::RewriteIndex::Queue& queue = moment.tables.local().rewrites().queue(reason);
   for (auto at = round.after ? queue.upper_bound(*round.after) : queue.begin();
        at != queue.end() && at->first.live_percent < live_percent_min; ++at) {
     if (!budget.left() || plan.tasks.size() >= plan.tasks_max) return;
@@ -190,7 +193,7 @@ void RewritePlanner::plan(Reason reason, const Moment& moment, metadata::RowBudg
     if (busy_.contains(source)) continue;
     const auto rest = rests_.find(source);
     if ((rest == rests_.end() || rest->second.until <= moment.now) &&
-        (reason == Reason::kCut || moment.tables.owns_slot(slot_of(BlockId(at->first.id)))))
+        (reason == Reason::kCut || moment.tables.local().owns_slot(slot_of(BlockId(at->first.id)))))
       consider(reason, at->first.id, at->second, moment, plan);
     round.visited += busy_.contains(source) ? 0 : 1;
   }
@@ -287,7 +290,7 @@ void RewritePlanner::ended(const PlannedRewrite& rewrite, const metadata::Tables
   for (const uint64_t id : rewrite.sources) {
     const Source source = source_of(rewrite.reason, id);
     busy_.erase(source);
-    if (!tables.rewrites().contains(rewrite.reason, id)) continue;
+    if (!tables.local().rewrites().contains(rewrite.reason, id)) continue;
     Rest& rest = rests_[source];
     rest.length = std::clamp(2 * rest.length, kRewriteRestMin, kRewriteRestMax);
     rest.until = now + rest.length;

@@ -15,7 +15,7 @@
 
 #include "core/base/time.h"
 #include "core/namespace/api/commands.h"
-#include "core/namespace/store/rewrite_index.h"
+#include "core/namespace/store/indexes/rewrite_index.h"
 #include "core/namespace/store/row_budget.h"
 #include "nodes/metadata/leader/due_queue.h"
 

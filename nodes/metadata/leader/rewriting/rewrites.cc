@@ -26,8 +26,8 @@ bool is_live_chunk_server(const placement::Node* node) {
 // A conversion that has no marked block is about to mark some.
 Duration Rewrites::pause() const {
   const metadata::Tables& tables = group_.state().tables();
-  const bool expects_marks =
-      !tables.rewrites().conversions().empty() && tables.own_counters().converting_blocks == 0;
+  const bool expects_marks = !tables.local().rewrites().conversions().empty() &&
+                             tables.local().counters().converting_blocks == 0;
   return has_work() || expects_marks ? kRewritesBusyPause : kRewritesIdlePause;
 }
 

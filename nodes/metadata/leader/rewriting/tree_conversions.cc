@@ -38,7 +38,7 @@ std::optional<metadata::MarkedRows> marked_alone(const metadata::Tables& tables,
 
 bool writes_few_own_rows(const metadata::Tables& tables, const metadata::MarkedRows& rows) {
   return std::ranges::none_of(rows.files, [&](const auto& file) {
-    return tables.shared(file.first) || !file.second.posix.links.empty();
+    return tables.local().shared(file.first) || !file.second.posix.links.empty();
   });
 }
 
@@ -46,7 +46,7 @@ bool writes_few_own_rows(const metadata::Tables& tables, const metadata::MarkedR
 
 Task<> TreeConversions::turn(Term) {
   if (group_.state().tables().settings().importing) co_return;
-  const std::set<InodeId> tops = group_.state().tables().rewrites().conversions();
+  const std::set<InodeId> tops = group_.state().tables().local().rewrites().conversions();
   std::erase_if(jobs_, [&](const auto& job) { return !tops.contains(job.first); });
   for (const InodeId top : tops) {
     const metadata::Tables& tables = group_.state().tables();
@@ -80,14 +80,15 @@ bool TreeConversions::begin_pass(InodeId top, Job& job, metadata::RowBudget& bud
   const metadata::Tables& tables = group_.state().tables();
   for (; job.uploads_after; budget.spend()) {
     if (!budget.left()) return false;
-    const auto at = tables.uploads().upper_bound(*job.uploads_after);
-    job.uploads_after = at != tables.uploads().end() ? std::optional(at->first) : std::nullopt;
+    const auto at = tables.local().leases().uploads().upper_bound(*job.uploads_after);
+    job.uploads_after =
+        at != tables.local().leases().uploads().end() ? std::optional(at->first) : std::nullopt;
     if (job.uploads_after && is_outdated_upload(tables, top, at->second))
       job.uploads.push_back(at->first);
   }
-  const bool recoded = job.awaits_blocks && tables.counters().converting_blocks == 0;
+  const bool recoded = job.awaits_blocks && tables.local().counters().converting_blocks == 0;
   if (env_.now() < job.next_pass && !recoded) return false;
-  while (!job.uploads.empty() && !tables.uploads().contains(job.uploads.back()))
+  while (!job.uploads.empty() && !tables.local().leases().uploads().contains(job.uploads.back()))
     job.uploads.pop_back();
   job.walk.emplace(tables, top);
   if (job.files_converted) job.walk->skip_names();
@@ -155,12 +156,12 @@ Task<> TreeConversions::end_pass(InodeId top, Job& job) {
     job.next_pass = {};
     co_return;
   }
-  job.awaits_blocks = tables.counters().converting_blocks > 0;
+  job.awaits_blocks = tables.local().counters().converting_blocks > 0;
   const Duration each = job.awaits_blocks ? 2000us : 100us;
   job.next_pass =
       env_.now() + std::min(job.passes + 1, 50u) * 100ms + static_cast<int64_t>(job.visited) * each;
   if (job.failed || job.unfinished) co_return;
-  const metadata::SlotRange slots = tables.group().slots;
+  const metadata::SlotRange slots = tables.local().slots();
   if (co_await group_.propose(metadata::FinishConversion{top, job.serial, slots.first, slots.last}))
     env_.log().info("this group's files below directory {} are converted", top);
 }

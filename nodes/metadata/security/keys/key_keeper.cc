@@ -77,7 +77,8 @@ Result<void> KeyKeeper::admit(View view, const metadata::Command& command) {
 // refuses a cluster that has files.
 Result<void> KeyKeeper::admit_import(View view) {
   const metadata::Tables& tables = view.state.tables();
-  if (tables.settings().importing || tables.counters().files > 0 || !tables.ring_key(1)) return {};
+  if (tables.settings().importing || tables.unguarded().counters().files > 0 || !tables.ring_key(1))
+    return {};
   return fail(Code::kPrecondition,
               "keys were created in this cluster, and an export brings its own key ring. Nothing "
               "was changed. Start the metadata server again with an empty directory, and import "

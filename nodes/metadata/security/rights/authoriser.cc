@@ -40,7 +40,7 @@ void unmask_part(std::string& path) {
 
 // Nobody can withdraw a grant in a tree snapshot, so an object keeps only its owner there.
 void drop_old_grants(const metadata::Tables& tables, Subject& subject) {
-  if (tables.shown_snapshot() == nullptr) return;
+  if (tables.store().shown_snapshot() == nullptr) return;
   for (metadata::Label& label : subject.attributes.labels)
     if (label.kind == metadata::LabelKind::kXattr && label.name == metadata::kAclLabel)
       label.value = s3::acl_text(s3::private_acl(subject.bucket->acl_of({label}).owner));
@@ -81,7 +81,7 @@ Result<Subject> Authoriser::place(std::string_view path) {
 BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
   std::optional<metadata::DirectoryRow> today;
   // Mutant M4513: the bucket policy and the ACL of then grant access.
-  if (const auto* shown = tables().shown_snapshot(); shown != nullptr && !MUTANT("M4513")) {
+  if (const auto* shown = tables().store().shown_snapshot(); shown != nullptr && !MUTANT("M4513")) {
     today = shown->todays_bucket(name, directory);
     if (!today) return nullptr;
   }
@@ -129,7 +129,7 @@ Result<Subject> Authoriser::directory(std::string_view path) {
 
 metadata::Opening Authoriser::opening_of(metadata::FileHandle handle, std::string path) const {
   // Paths in a tree snapshot never change. A ticket would carry a right between then and now.
-  if (tables().shown_snapshot() != nullptr) return {std::move(path)};
+  if (tables().store().shown_snapshot() != nullptr) return {std::move(path)};
   std::string ticket = capability::opening_ticket(parts_.ticket_key, user().key.key, handle, path);
   return {std::move(path), std::move(ticket)};
 }
@@ -223,7 +223,7 @@ Result<void> Authoriser::require(std::string_view action, Subject& subject,
   }
   // A tag of then may deny a read of a tree snapshot, and allows none.
   metadata::Labels untagged;
-  if (outcome == kAllowed && tables().shown_snapshot() != nullptr) {
+  if (outcome == kAllowed && tables().store().shown_snapshot() != nullptr) {
     untagged = subject.attributes.labels;
     std::erase_if(untagged,
                   [](const auto& label) { return label.kind == metadata::LabelKind::kTag; });

@@ -150,16 +150,17 @@ Result<void> Gatekeeper::name_asker(const Principal& principal,
 // caller's requests from renewing a lease.
 Result<void> Gatekeeper::check_session(const metadata::Command& command) const {
   const metadata::Tables& tables = state_.tables();
-  const auto session = tables.session(command.client);
+  const auto session = tables.unguarded().leases().session(command.client);
   if (session && session->holder != 0 && !serves(*session, command))
     return fail(Code::kDenied, "session {} was opened with another key", command.client);
   return std::visit(
       [&](const auto& op) -> Result<void> {
         if constexpr (requires { op.file.home; }) {
-          const auto upload = tables.uploads().find(op.file);
-          if (upload == tables.uploads().end() || upload->second.client == command.client)
+          const auto upload = tables.unguarded().leases().uploads().find(op.file);
+          if (upload == tables.unguarded().leases().uploads().end() ||
+              upload->second.client == command.client)
             return {};
-          const auto owner = tables.session(upload->second.client);
+          const auto owner = tables.unguarded().leases().session(upload->second.client);
           if (owner && !serves(*owner, command))
             return fail(Code::kDenied, "upload {} belongs to another session", op.file.file);
           // A client whose session has expired comes back with a new one, and is no stranger.
@@ -175,7 +176,7 @@ Result<void> Gatekeeper::check_session(const metadata::Command& command) const {
 // Whether the session already holds an answer that grants nothing. Such a request is not executed
 // again, so it needs no authorisation.
 bool Gatekeeper::was_answered(const metadata::Command& command) const {
-  const auto before = state_.tables().result(command.client, command.request);
+  const auto before = state_.tables().unguarded().result(command.client, command.request);
   return before && (!*before || std::holds_alternative<metadata::Done>(**before) ||
                     std::holds_alternative<metadata::InodeChanged>(**before));
 }

@@ -11,7 +11,7 @@ namespace dogfs::nodes::rights {
 namespace {
 
 bool is_written(const metadata::Tables& tables, const std::string& begin, const std::string& end) {
-  return std::ranges::any_of(tables.locks(), [&](const auto& lock) {
+  return std::ranges::any_of(tables.unguarded().groups().locks(), [&](const auto& lock) {
     return lock.second.claim.exclusive.meets(begin, end);
   });
 }
@@ -40,7 +40,7 @@ bool is_record_written(const metadata::Tables& tables, std::string_view kind,
 
 // Groups and policies change rarely, so a change of any holds up every user for its few commits.
 bool has_pending_rights(const metadata::Tables& tables, const KnownUser* user) {
-  if (tables.locks().empty()) return false;
+  if (tables.unguarded().groups().locks().empty()) return false;
   if (user == nullptr)
     return is_record_written(tables, kKeyKind) || is_record_written(tables, kUserKind);
   return is_record_written(tables, kKeyKind, user->caller.access_key) ||

@@ -118,7 +118,7 @@ std::string skip_others_trash(const Authoriser& authoriser, std::string after) {
   if (!trash) return after;
   const std::string mark = metadata::remover_mark(authoriser.user().asker);
   const std::string home = metadata::key::dentry(trash->id, "");
-  for (auto at = authoriser.tables().rows().seek(home + after + '\0');
+  for (auto at = authoriser.tables().unguarded().tree().seek(home + after + '\0');
        at.valid() && at.key().starts_with(home); at.next()) {
     const std::string_view name = at.key().substr(home.size());
     if (name.contains(mark)) break;

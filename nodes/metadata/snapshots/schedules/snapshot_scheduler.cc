@@ -30,7 +30,7 @@ struct ScheduledSeries {
 
 std::map<std::string, ScheduledSeries> scheduled_series(const metadata::Tables& tables) {
   std::map<std::string, ScheduledSeries> by_path;
-  for (const auto& [number, record] : tables.snapshots().records) {
+  for (const auto& [number, record] : tables.local().snapshots().records) {
     // Mutant M4605: retention also deletes the snapshots that people have taken.
     const bool counts = record.origin == metadata::SnapshotOrigin::kSchedule || MUTANT("M4605");
     if (!counts || !record.directory) continue;

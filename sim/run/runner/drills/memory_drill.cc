@@ -59,7 +59,7 @@ class MemoryDrill {
   }
 
   Result<void> check_within_limit() {
-    const uint64_t bytes = census_.state().tables().row_bytes();
+    const uint64_t bytes = census_.state().tables().local().row_bytes();
     if (bytes <= kDrilledMemoryBytes) return {};
     return fail(Code::kTooLarge, "the rows take {} of {} bytes", bytes, kDrilledMemoryBytes);
   }

@@ -188,7 +188,8 @@ class AgingLoad final : public WorkloadRun {
     const metadata::StateMachine& state = census_.state();
     if (const std::string path = files.find_unconverted(state); !path.empty())
       co_return fmt::format("{} is not converted to {}", path, aging_.policy);
-    const uint64_t left = state.tables().space().trash_bytes + state.counters().garbage_bytes;
+    const uint64_t left =
+        state.tables().local().space().trash_bytes + state.counters().garbage_bytes;
     if (left > 0) co_return fmt::format("{} bytes of trash and garbage are not deleted", left);
     const std::string wrong = co_await look_at_ledger(client);
     co_return wrong.empty() ? co_await look_at_raw_bytes("in the end") : wrong;

@@ -14,7 +14,7 @@ class SpaceWatch final : public WorkloadRun {
   void judge(const RunEvidence&) override {
     const metadata::Tables& tables = run_.simulation->census.state().tables();
     recount_ = recount_ledger(tables);
-    if (const std::string wrong = find_miscount(recount_, tables.space()); !wrong.empty())
+    if (const std::string wrong = find_miscount(recount_, tables.local().space()); !wrong.empty())
       run_.violations.add(Oracle::kSpace, "{}", wrong);
   }
   void count(Tally& tally) const override {

@@ -182,7 +182,7 @@ class ConversionLoad final : public WorkloadRun {
 
   // Empty: nothing is left to do.
   std::string find_unfinished(const placement::Policy& policy) const {
-    if (const metadata::Counters left = tables().counters(); left.conversions > 0)
+    if (const metadata::Counters left = tables().local().counters(); left.conversions > 0)
       return fmt::format("a conversion has not ended; {} blocks are marked",
                          left.converting_blocks);
     for (const auto& [path, file] : files_) {

@@ -73,10 +73,10 @@ Task<> with_client(Env& env, nodes::ClientOptions options,
   });
 }
 
-// The leader works from Tables::lingering(), so a file that this list lacks would stay for ever.
+// The leader works from PosixIndex::lingering(), so a file that this list lacks would never go.
 std::set<metadata::FileHandle> lingering_rows(const metadata::Tables& tables) {
   std::set<metadata::FileHandle> files;
-  for (auto at = tables.rows().seek(""); at.valid(); at.next())
+  for (auto at = tables.local().tree().seek(""); at.valid(); at.next())
     if (const auto key = metadata::key::parse(at.key());
         key->tag == metadata::Tag::kFile &&
         metadata::decode<metadata::FileRow>(at.value())->posix.lingers)
@@ -409,7 +409,7 @@ void MountLoad::judge(const RunEvidence& evidence) {
     tally["mount_writes_packed"] += write->bytes->packed ? 1 : 0;
     tally["mount_writes_uploaded"] += write->bytes->upload ? 1 : 0;
   }
-  for (auto at = state().tables().rows().seek(""); at.valid(); at.next())
+  for (auto at = state().tables().local().tree().seek(""); at.valid(); at.next())
     if (metadata::key::tag_of(at.key()) == metadata::Tag::kFile &&
         metadata::decode<metadata::FileRow>(at.value())->state == metadata::FileState::kSpan)
       ++tally["mount_spans"];

@@ -183,7 +183,7 @@ class SnapshotLoad final : public WorkloadRun {
   // --- Snapshots ---
 
   Step take(Desk desk, std::string path) {
-    const metadata::SnapshotNumber begun = log().tables().front()->snapshots().highest;
+    const metadata::SnapshotNumber begun = log().tables().front()->local().snapshots().highest;
     CO_TRY(made, co_await nodes::create_tree_snapshot(
                      desk.client, {path, fmt::format("{}-{}", kTreeSnapshotStem, ++names_)}));
     unsealed_files_ = made.unsealed_files;
@@ -351,8 +351,8 @@ class SnapshotLoad final : public WorkloadRun {
     for (const Instant end = desk.env.now() + 30s;; co_await desk.env.sleep(500ms)) {
       uint64_t rows = 0, bytes = 0;
       for (const metadata::Tables* group : log().tables()) {
-        rows += group->counters().old_rows + group->snapshots().records.size();
-        bytes += group->counters().held_bytes;
+        rows += group->local().counters().old_rows + group->local().snapshots().records.size();
+        bytes += group->local().counters().held_bytes;
       }
       if (rows + bytes == 0) co_return;
       if (desk.env.now() < end) continue;

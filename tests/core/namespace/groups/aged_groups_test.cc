@@ -24,7 +24,7 @@ class PendingSettings : public GroupsFixture {
     delays_outcomes = true;
     const Response changed = leader_operation(change) ? lead(kRootGroup, change) : ask(change);
     REQUIRE(changed);
-    REQUIRE_EQ(groups.at(upper_).tables().locks().size(), 1u);
+    REQUIRE_EQ(groups.at(upper_).tables().local().groups().locks().size(), 1u);
   }
 
   bool waits(const Operation& operation) {
@@ -74,7 +74,7 @@ TEST_CASE("no change of the settings overtakes a pending upgrade") {
   REQUIRE(missing);
   const Response response =
       fs.step(upper, LockRows{.transaction = next.id,
-                              .slots = state.tables().group().slots,
+                              .slots = state.tables().local().slots(),
                               .claim = plan_claim(state.tables(), missing->wants, {})});
   REQUIRE(response);
   CHECK(*response == Reply(Unfinished{.locked = true}));

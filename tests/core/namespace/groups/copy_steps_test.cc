@@ -148,9 +148,9 @@ TEST_CASE("a block that a transaction cut before the upgrade is counted, and a w
   }
   REQUIRE(fs.lead(kRootGroup, SetClusterVersion{kAgingVersion}));
   uint64_t live = 0;
-  const RewriteIndex& index = fs.groups.at(kRootGroup).tables().rewrites();
+  const RewriteIndex& index = fs.groups.at(kRootGroup).tables().local().rewrites();
   for (const auto& [group, state] : fs.groups) {
-    const RewriteIndex::Queue& cuts = state.tables().rewrites().queue(RewriteReason::kCut);
+    const RewriteIndex::Queue& cuts = state.tables().local().rewrites().queue(RewriteReason::kCut);
     for (const auto& [key, cut] : RewriteIndex::Queue(cuts)) {
       REQUIRE(fs.lead(group, CountLiveBytes{BlockId(key.id), cut.file}));
       live = std::max(live, index.live_bytes(BlockId(key.id)));
@@ -161,7 +161,7 @@ TEST_CASE("a block that a transaction cut before the upgrade is counted, and a w
   CHECK_EQ(index.dead_bytes(), 900);
   fs.split(other);  // rebuilds the index, as a restart does
   for (const auto& [group, state] : fs.groups)
-    CHECK(state.tables().rewrites().queue(RewriteReason::kCut).empty());
+    CHECK(state.tables().local().rewrites().queue(RewriteReason::kCut).empty());
   fs.check();
 }
 

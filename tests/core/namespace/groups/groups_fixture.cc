@@ -49,7 +49,7 @@ GroupsFixture::GroupsFixture(uint32_t version) {
 }
 
 GroupId GroupsFixture::split(GroupId group, uint64_t stripe_names) {
-  const SlotRange slots = groups.at(group).tables().group().slots;
+  const SlotRange slots = groups.at(group).tables().local().slots();
   const Slot at(static_cast<uint16_t>(slots.first + slots.size() / 2));
   require_step_done(step(group, SplitGroup{at, stripe_names}));
   const auto snapshot = groups.at(group).take_split();
@@ -138,7 +138,7 @@ QueryResponse GroupsFixture::gather(const Query& query, const Spread& spread) {
   }
   std::vector<const StateMachine*> sources;
   for (const auto& [group, machine] : groups)
-    if (machine.tables().group().slots.meets(spread.slots)) sources.push_back(&machine);
+    if (machine.tables().local().slots().meets(spread.slots)) sources.push_back(&machine);
   ShareMerge merge(query, sources.size());
   for (auto asks = merge.next(); !asks.empty(); asks = merge.next()) {
     for (const ShareMerge::Ask& ask : asks) {
@@ -205,22 +205,22 @@ void GroupsFixture::lock_until_unhindered(Transaction& transaction, const Attemp
 
 void GroupsFixture::lock(Transaction& transaction, const std::vector<Want>& wants, Reach reach) {
   for (auto& [group, machine] : groups) {
-    const SlotRange slots = machine.tables().group().slots;
+    const SlotRange slots = machine.tables().local().slots();
     const auto meets = [slots](const Want& want) { return want.slots.meets(slots); };
     if (group == transaction.id.coordinator || std::ranges::none_of(wants, meets)) continue;
     const Claim claim = plan_claim(machine.tables(), wants, reach);
     require_step_done(step(group, LockRows{transaction.id, slots, claim}));
-    const LogIndex since = machine.tables().locks().at(transaction.id).since;
+    const LogIndex since = machine.tables().local().groups().locks().at(transaction.id).since;
     transaction.read_sets.push_back(
         gather_read_sets(machine.tables(), machine.applied(), since, claim));
   }
 }
 
 void GroupsFixture::end(const TransactionId& transaction) {
-  const auto decision = groups.at(transaction.coordinator).tables().decision(transaction);
+  const auto decision = groups.at(transaction.coordinator).tables().local().decision(transaction);
   const std::vector<Outcome> outcomes = decision ? decision->outcomes : std::vector<Outcome>();
   for (const auto& [group, machine] : groups) {
-    if (!machine.tables().locks().contains(transaction)) continue;
+    if (!machine.tables().local().groups().locks().contains(transaction)) continue;
     UnlockRows unlock{transaction};
     const auto own = std::ranges::find(outcomes, group, &Outcome::group);
     if (own != outcomes.end()) {

@@ -30,9 +30,9 @@ class TwoGroups : public GroupsFixture {
     return {found.home, found.id};
   }
   const Tables& tables(GroupId group) const { return groups.at(group).tables(); }
-  uint64_t rows_digest(GroupId group) const { return tables(group).rows().digest(); }
+  uint64_t rows_digest(GroupId group) const { return tables(group).local().tree().digest(); }
   Response lock_rows(GroupId group, const TransactionId& id, Claim claim) {
-    return step(group, LockRows{id, tables(group).group().slots, std::move(claim)});
+    return step(group, LockRows{id, tables(group).local().slots(), std::move(claim)});
   }
   bool read_waits(GroupId group, const std::string& path) const {
     const auto hindrance =
@@ -118,7 +118,7 @@ TEST_CASE("no transaction gets the copy of a new row before the outcome that mak
     row = key::directory(fs.groups.at(fs.last_asked).stat("/shared")->id);
   }
   const GroupId participant = fs.last_asked == kRootGroup ? fs.upper : kRootGroup;
-  REQUIRE_FALSE(fs.tables(participant).rows().find(row));
+  REQUIRE_FALSE(fs.tables(participant).local().tree().find(row));
   CHECK(met_a_lock(
       fs.lock_rows(participant, kAnotherTransaction, {.exclusive = {{KeyInterval::of(row)}}})));
 }
@@ -150,7 +150,7 @@ TEST_CASE("a group's session takes no request that is older than the session") {
   const std::string path = fs.file_in.at(fs.upper);
   const Command old = fs.request_to(fs.upper, Remove{.path = path});
   REQUIRE(was_done(fs.apply(fs.upper, old)));
-  const Epoch epoch = fs.tables(fs.upper).session(fs.client)->epoch;
+  const Epoch epoch = fs.tables(fs.upper).local().leases().session(fs.client)->epoch;
   REQUIRE(was_done(fs.lead(fs.upper, ExpireSession{fs.client, epoch})));
   CHECK_EQ(outcome(fs.apply(fs.upper, old)), "unknown");
 
@@ -200,7 +200,7 @@ std::vector<std::string> damaged_copies(const std::string& bytes) {
 
 TEST_CASE("a damaged step of a group is refused and changes nothing") {
   TwoGroups fs;
-  const SlotRange slots = fs.tables(fs.upper).group().slots;
+  const SlotRange slots = fs.tables(fs.upper).local().slots();
   const Claim claim{.exclusive = {{{"a", "b"}}}};
   REQUIRE(was_done(fs.lock_rows(fs.upper, kOneTransaction, claim)));
   const LogIndex since = fs.groups.at(fs.upper).applied();
@@ -225,7 +225,7 @@ TEST_CASE("a damaged step of a group is refused and changes nothing") {
 TEST_CASE("a command with a damaged transaction is refused") {
   TwoGroups fs;
   const std::string path = fs.file_in.at(kRootGroup);
-  const ReadSet read_sets{.slots = fs.tables(fs.upper).group().slots,
+  const ReadSet read_sets{.slots = fs.tables(fs.upper).local().slots(),
                           .rows = {{key::directory(kRootDirectory), "no row"}}};
   const std::string bad_row = pack(Transaction{kOneTransaction, LogIndex(1), {read_sets}});
   std::vector<std::string> damaged =

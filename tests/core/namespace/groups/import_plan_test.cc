@@ -90,8 +90,9 @@ TEST_CASE("each group imports its part of a bucket, and all users and servers") 
   for (const auto& [group, machine] : it.fresh.groups) {
     const Tables& tables = machine.tables();
     for (const char* bucket : {"b", "empty"})
-      CHECK((tables.shared(tables.dentry(kRootDirectory, bucket)->id)->naming == Naming::kStriped));
-    for (auto at = tables.rows().seek(""); at.valid(); at.next())
+      CHECK((tables.local().shared(tables.dentry(kRootDirectory, bucket)->id)->naming ==
+             Naming::kStriped));
+    for (auto at = tables.local().tree().seek(""); at.valid(); at.next())
       files += key::tag_of(at.key()) == Tag::kFile ? 1 : 0;
     CHECK_EQ(machine.stat("/.users/ada")->length, 3);
     CHECK_EQ(machine.cluster_map().nodes().size(), 6);

@@ -1,6 +1,7 @@
 #include <optional>
 
 #include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/groups/shared_marks.h"
 #include "core/namespace/store/tables.h"
 
 #include "tests/doctest.h"
@@ -19,12 +20,12 @@ TEST_CASE("groups: a resized file is not counted when its name in another group 
   const RowWrite resized{key::file(file), encode(row, false), kRootDirectory};
   const SharedFile mark{.directory = kRootDirectory, .named_in = Slot(0)};
 
-  SUBCASE("the name comes") { tables.install({resized, {key::shared(file), pack(mark)}}); }
+  SUBCASE("the name comes") { tables.store().install({resized, {key::shared(file), pack(mark)}}); }
   SUBCASE("the name goes") {
-    tables.mark(file, mark);
-    tables.install({resized, {key::shared(file), std::nullopt}});
+    put_mark(tables, file, mark);
+    tables.store().install({resized, {key::shared(file), std::nullopt}});
   }
-  CHECK(tables.space().removed_bytes == 0);
+  CHECK(tables.local().space().removed_bytes == 0);
 }
 
 }  // namespace

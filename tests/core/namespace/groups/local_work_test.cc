@@ -199,7 +199,7 @@ class CutRename : public FourGroups {
     delays_outcomes = true;
     first_asked = coordinator;
     REQUIRE(ask(Rename{.from = from, .to = in_group[kRootGroup][0] + "/file"}));
-    transaction = *groups.at(coordinator).tables().decisions().begin();
+    transaction = *groups.at(coordinator).tables().local().groups().decisions().begin();
   }
 
   bool sum_waits(const std::string& path) const {
@@ -222,7 +222,7 @@ TEST_CASE("a transaction hides only the sums that it changes") {
 TEST_CASE("a participant that has dropped its lock refuses the outcome") {
   CutRename fs;
   const Outcome outcome =
-      fs.groups.at(fs.coordinator).tables().decision(fs.transaction)->outcomes.at(0);
+      fs.groups.at(fs.coordinator).tables().local().decision(fs.transaction)->outcomes.at(0);
   REQUIRE(fs.step(outcome.group, UnlockRows{fs.transaction}));
   const Response refused = fs.step(outcome.group, UnlockRows{fs.transaction, outcome});
   REQUIRE_FALSE(refused.has_value());

@@ -24,7 +24,7 @@ uint64_t uploads_directories_below(const GroupsFixture& fs, InodeId above) {
   std::set<std::string> names;
   for (const auto& [group, machine] : fs.groups) {
     const Tables& tables = machine.tables();
-    for (Cursor at = tables.rows().seek(""); at.valid(); at.next()) {
+    for (Cursor at = tables.local().tree().seek(""); at.valid(); at.next()) {
       const key::Parsed row = *key::parse(at.key());
       if (row.tag != Tag::kDentry || !is_uploads_name(row.tail)) continue;
       InodeId directory(row.id);
@@ -82,7 +82,8 @@ std::string RandomUser::act(uint64_t seed) {
   random_ = Random(seed);
   subject_.clear();
   fs_.wall.nanoseconds += 1'000'000'000;
-  const bool mounts = fs_.groups.at(kRootGroup).tables().serves_mounts() && random_.chance(2, 5);
+  const bool mounts =
+      fs_.groups.at(kRootGroup).tables().settings().serves_mounts && random_.chance(2, 5);
   const std::string said =
       mounts ? use_mount() : (this->*kActions[random_.below(kActions.size())])();
   return said + subject_;
@@ -296,7 +297,7 @@ std::string RandomUser::clean_up() {
     REQUIRE(steps < kCleaningStepsMax);
     const auto is_busy = [](const auto& group) { return group.second.removal_pending(); };
     for (const auto& [group, machine] : fs_.groups)
-      if (const auto& files = machine.tables().lingering(); !files.empty())
+      if (const auto& files = machine.tables().local().posix().lingering(); !files.empty())
         REQUIRE(fs_.lead(group, EndLingering{{files.begin(), files.end()}}));
     if (std::ranges::none_of(fs_.groups, is_busy)) break;
     for (const auto& [group, machine] : fs_.groups) {

@@ -27,7 +27,7 @@ class DirectoryChains {
     std::vector<Want> wants;
     for (InodeId id = std::get<Attributes>(fs_.read(StatQuery{top}).value()).id;;) {
       wants.push_back({{}, kind, key::all_of(id.value, Tag::kDentry), id});
-      const auto name = tables().rows().find(key::dentry(id, "d"));
+      const auto name = tables().local().tree().find(key::dentry(id, "d"));
       if (!name) return wants;
       id = decode_dentry(*name, id)->id;
     }
@@ -35,7 +35,7 @@ class DirectoryChains {
 
   uint64_t rows_to_serve(const std::vector<Want>& wants) {
     rows_ = 0;
-    tables().count_reads(&rows_);
+    tables().store().count_reads(&rows_);
     const Claim claim = read_without_locks(tables(), {}, wants, {.rows = 64, .chains = true}).claim;
     CHECK(std::ranges::all_of(wants, [&](const Want& want) {
       return want.kind == Want::Kind::kSum ? std::ranges::count(claim.sums, want.directory) == 1

@@ -51,7 +51,7 @@ using PublishedFiles = std::map<FileHandle, std::pair<uint64_t, uint64_t>>;
 
 PublishedFiles published_files(const StateMachine& machine) {
   PublishedFiles files;
-  for (Cursor at = machine.tables().rows().seek(""); at.valid(); at.next()) {
+  for (Cursor at = machine.tables().local().tree().seek(""); at.valid(); at.next()) {
     const key::Parsed key = *key::parse(at.key());
     if (key.tag != Tag::kFile || peek_file_state(at.value()) != FileState::kPublished) continue;
     const FileRow row = *decode<FileRow>(at.value());

@@ -128,7 +128,7 @@ class StripedBox : public GroupsFixture {
   std::map<GroupId, LogIndex> mark() const {
     std::map<GroupId, LogIndex> applied;
     for (const auto& [group, machine] : groups) {
-      REQUIRE(machine.tables().journal().covers(machine.applied()));
+      REQUIRE(machine.tables().store().journal().covers(machine.applied()));
       applied[group] = machine.applied();
     }
     return applied;

@@ -91,7 +91,7 @@ TEST_CASE("a lock goes with its file into former versions and snapshots, and not
   const auto restored = copy_through_snapshot(fs.machine, 100);
   REQUIRE(restored.has_value());
   CHECK_EQ(restored->tables().use(kRootDirectory).locked, 1u);
-  CHECK(restored->tables().retentions() == fs.machine.tables().retentions());
+  CHECK(restored->tables().backlog().retentions == fs.machine.tables().backlog().retentions);
 }
 
 TEST_CASE("a retention ends only when both its date and the counted time have passed") {
@@ -104,7 +104,7 @@ TEST_CASE("a retention ends only when both its date and the counted time have pa
   CHECK_EQ(fs.at_wall(Remove{.path = "/b/d/f"}), "denied");
   fs.wall += 100;
   fs.count(60);
-  CHECK(fs.machine.tables().retentions().empty());
+  CHECK(fs.machine.tables().backlog().retentions.empty());
   CHECK_EQ(fs.at_wall(Remove{.path = "/b", .recursive = true}), "ok");
 }
 

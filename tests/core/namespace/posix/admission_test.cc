@@ -45,8 +45,9 @@ class AdmittingCluster : public PosixFixture {
   void end_unclaimed() {
     for (const auto& [id, group] : groups) {
       const Tables& tables = group.tables();
-      std::vector files(tables.lingering().begin(), tables.lingering().end());
-      for (const auto& [file, directory] : tables.unfinished())
+      std::vector files(tables.local().posix().lingering().begin(),
+                        tables.local().posix().lingering().end());
+      for (const auto& [file, directory] : tables.local().usage().unfinished())
         if (pause_of_unclaimed_version(tables, file)) files.push_back(file);
       REQUIRE(lead(id, EndLingering{files}));
     }

@@ -287,7 +287,7 @@ void PosixFixture::take_removals_apart() {
 void PosixFixture::clean_up() {
   take_removals_apart();
   for (const auto& [group, machine] : groups) {
-    const std::set<FileHandle>& files = machine.tables().lingering();
+    const std::set<FileHandle>& files = machine.tables().local().posix().lingering();
     granted(lead(group, EndLingering{{files.begin(), files.end()}}));
   }
   take_removals_apart();
@@ -310,7 +310,7 @@ void PosixFixture::check_all() const {
 std::map<std::string, std::string> PosixFixture::rows() const {
   std::map<std::string, std::string> out;
   for (const auto& [group, machine] : groups)
-    for (Cursor at = machine.tables().rows().seek(""); at.valid(); at.next())
+    for (Cursor at = machine.tables().local().tree().seek(""); at.valid(); at.next())
       if (key::tag_of(at.key()) != Tag::kSession) out.emplace(at.key(), at.value());
   return out;
 }

@@ -34,9 +34,9 @@ WriteCost cost_of(PosixFixture& fs, const Operation& operation) {
   auto before = fs.rows();
   WriteCost cost;
   Tables& tables = fs.groups.at(kRootGroup).tables();
-  tables.count_reads(&cost.reads);
+  tables.store().count_reads(&cost.reads);
   const std::string verdict = verdict_of(fs.ask(operation));
-  tables.count_reads(nullptr);
+  tables.store().count_reads(nullptr);
   REQUIRE_EQ(verdict, "ok");
   for (const auto& [key, value] : fs.rows()) {
     const auto old = before.extract(key);
@@ -113,7 +113,7 @@ TEST_CASE("a truncation between two extents of one block leaves dead bytes") {
                        PosixFixture::Via::kUpload));
   SUBCASE("in the last kept block") { fs.must(Truncate{"/top/f", 100}); }
   SUBCASE("in an earlier block") { fs.must(Truncate{"/top/f", 200}); }
-  CHECK_EQ(fs.joined().tables().rewrites().dead_bytes(), 900);
+  CHECK_EQ(fs.joined().tables().local().rewrites().dead_bytes(), 900);
   fs.check_all();
 }
 
@@ -252,9 +252,9 @@ TEST_CASE("a file that gets other bytes of the same pack no longer counts as its
   overwrite('a');
   fs.must(Copy{.from = "/top/f", .to = "/top/copy"});
   const BlockId block = fs.joined().tables().file(file.file)->extents.at(0).block;
-  CHECK_EQ(fs.joined().tables().rewrites().live_bytes(block), 5000);
+  CHECK_EQ(fs.joined().tables().local().rewrites().live_bytes(block), 5000);
   overwrite('b');
-  CHECK_EQ(fs.joined().tables().rewrites().live_bytes(block), 10'000);
+  CHECK_EQ(fs.joined().tables().local().rewrites().live_bytes(block), 10'000);
   fs.check_all();
 }
 
@@ -337,7 +337,7 @@ TEST_CASE("the operations of mounts need version 15, and change nothing until th
   REQUIRE(fs.ask(PutInline{.path = "/f", .content = "f"}));
   REQUIRE(fs.ask(Rename{.from = "/f", .to = "/g"}));
   REQUIRE(fs.ask(Remove{.path = "/g"}));
-  for (Cursor at = fs.groups.at(kRootGroup).tables().rows().seek(""); at.valid(); at.next())
+  for (Cursor at = fs.groups.at(kRootGroup).tables().local().tree().seek(""); at.valid(); at.next())
     CHECK((key::tag_of(at.key()) != Tag::kTimes && key::tag_of(at.key()) != Tag::kFile));
 }
 

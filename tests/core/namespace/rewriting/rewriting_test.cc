@@ -50,7 +50,7 @@ TEST_CASE("a cut block is emptied, also when its file is cut again meanwhile") {
   fs.done(fs.put("/f", {1000}));
   const BlockId old = fs.block_of("/f").block;
   fs.done(fs.ask(Truncate{"/f", 100}));
-  CHECK_EQ(fs.machine.tables().rewrites().dead_bytes(), 900u);
+  CHECK_EQ(fs.machine.tables().local().rewrites().dead_bytes(), 900u);
   const MoveBytes move = fs.copy_of({{fs.file_of("/f"), old, 0, 100}});
   fs.done(fs.ask(Truncate{"/f", 60}));
   const Attributes before = *fs.machine.stat("/f");
@@ -58,7 +58,7 @@ TEST_CASE("a cut block is emptied, also when its file is cut again meanwhile") {
   CHECK_EQ(fs.moved(move), 0u);
   CHECK((*fs.machine.stat("/f") == before));
   CHECK(fs.row(old).is_garbage());
-  CHECK_EQ(fs.machine.tables().rewrites().dead_bytes(), 40u);
+  CHECK_EQ(fs.machine.tables().local().rewrites().dead_bytes(), 40u);
 }
 
 TEST_CASE("a block that was cut before the upgrade is found after a restart") {
@@ -68,7 +68,7 @@ TEST_CASE("a block that was cut before the upgrade is found after a restart") {
   const BlockId block = fs.block_of("/f").block;
   CHECK_FALSE(fs.row(block).pack);
   fs.machine = *copy_through_snapshot(fs.machine, 1000);
-  CHECK(fs.machine.tables().rewrites().contains(RewriteReason::kCut, block.value));
+  CHECK(fs.machine.tables().local().rewrites().contains(RewriteReason::kCut, block.value));
   fs.done(fs.lead(SetClusterVersion{kAgingVersion}));
   fs.done(fs.lead(CountLiveBytes{block, fs.file_of("/f")}));
   CHECK_EQ(sparse_blocks(fs.machine).size(), 1u);
@@ -89,7 +89,8 @@ TEST_CASE("a block that was cut before the upgrade is counted for the file that 
     fs.machine = *copy_through_snapshot(fs.machine, 1000);
   }
   fs.done(fs.lead(SetClusterVersion{kAgingVersion}));
-  const RewriteIndex::Queue& cuts = fs.machine.tables().rewrites().queue(RewriteReason::kCut);
+  const RewriteIndex::Queue& cuts =
+      fs.machine.tables().local().rewrites().queue(RewriteReason::kCut);
   REQUIRE_EQ(cuts.size(), 1u);
   fs.done(fs.lead(CountLiveBytes{BlockId(cuts.begin()->first.id), cuts.begin()->second.file}));
   CHECK_EQ(sparse_blocks(fs.machine).size(), 1u);

@@ -11,7 +11,8 @@ namespace dogfs::metadata {
 
 inline std::vector<BlockId> sparse_blocks(const StateMachine& machine) {
   std::vector<BlockId> out;
-  for (const auto& [key, candidate] : machine.tables().rewrites().queue(RewriteReason::kSparse))
+  for (const auto& [key, candidate] :
+       machine.tables().local().rewrites().queue(RewriteReason::kSparse))
     if (key.live_percent < limits::kPackLivePercentMin) out.emplace_back(key.id);
   return out;
 }

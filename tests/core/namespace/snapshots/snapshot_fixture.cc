@@ -40,8 +40,8 @@ void SnapshotFixture::tidy_up() {
     const auto judge_all = [&](SnapshotSource& source) {
       step.prune.clear();
       OldRowJudge judge(source, groups.at(kRootGroup).tables());
-      for (Cursor at = source.own().rows().seek(all.begin); at.valid() && at.key() < all.end;
-           at.next())
+      for (Cursor at = source.own().local().tree().seek(all.begin);
+           at.valid() && at.key() < all.end; at.next())
         judge.judge(key::old_key_of(at.key()), step.prune);
       return Result<>();
     };
@@ -50,9 +50,9 @@ void SnapshotFixture::tidy_up() {
   }
   for (const auto& [group, machine] : groups) {
     FreeHeldBlocks unnamed;
-    for (const BlockId block : machine.tables().snapshots().held_blocks) {
+    for (const BlockId block : machine.tables().local().snapshots().held_blocks) {
       const auto names = [&](const auto& other) {
-        return other.second.tables().snapshots().named_blocks.contains(block);
+        return other.second.tables().local().snapshots().named_blocks.contains(block);
       };
       if (std::ranges::none_of(groups, names))
         unnamed.blocks.push_back({block, machine.tables().block(block)->held_since});
@@ -62,7 +62,7 @@ void SnapshotFixture::tidy_up() {
 }
 
 RowBudget SnapshotFixture::budget_of(GroupId group) {
-  groups.at(group).tables().count_reads(&rows_read);
+  groups.at(group).tables().store().count_reads(&rows_read);
   return {rows_read, budget};
 }
 
@@ -99,7 +99,7 @@ QueryResponse SnapshotFixture::read_at(SnapshotNumber number, const Query& query
   if (!spread) return response;
   std::vector<GroupId> sources;
   for (const auto& [group, machine] : groups)
-    if (machine.tables().group().slots.meets(spread->slots)) sources.push_back(group);
+    if (machine.tables().local().slots().meets(spread->slots)) sources.push_back(group);
   ShareMerge merge(query, sources.size());
   for (auto asks = merge.next(); !asks.empty(); asks = merge.next()) {
     for (const ShareMerge::Ask& ask : asks) {

@@ -219,7 +219,7 @@ class SnapshotModel {
     std::vector<SnapshotNumber> surviving;
     for (const auto& [number, tree] : trees_) {
       const auto has_it = [&](const auto& group) {
-        return group.second.tables().snapshots().records.contains(number);
+        return group.second.tables().local().snapshots().records.contains(number);
       };
       if (std::ranges::all_of(torn.groups, has_it)) surviving.push_back(number);
     }

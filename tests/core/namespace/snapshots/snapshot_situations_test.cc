@@ -44,7 +44,7 @@ struct SnapshotScene : SnapshotFixture {
     must(Remove{path, true, true});
     for (int round = 0; round < 4; ++round) {
       for (const auto& [group, machine] : groups) {
-        if (const auto& files = machine.tables().lingering(); !files.empty())
+        if (const auto& files = machine.tables().local().posix().lingering(); !files.empty())
           REQUIRE(lead(group, EndLingering{{files.begin(), files.end()}}));
         REQUIRE(lead(group, RemoveStep{.limit = 500}));
       }

@@ -1,6 +1,6 @@
 #pragma once
 // RewriteIndex: the blocks and files that may be worth rewriting, and the live bytes of blocks.
-// Tables derives it from each row that comes or goes. No log entry depends on its queues.
+// The RowStore derives it from each row that changes. No log entry depends on its queues.
 
 #include <array>
 #include <cstdint>
@@ -16,15 +16,15 @@
 
 namespace dogfs::metadata {
 
-// In the order of their urgency.
+// Why a block or a file is worth rewriting, the most urgent reason first.
 enum class RewriteReason : uint8_t {
   kStandIn,  // replicas that stand in for erasure-coded shards
   kSparse,   // a block with dead bytes
-  kCut,      // a cut block whose live bytes are not counted yet
+  kCut,      // a partly used block whose live bytes are not counted yet
   kInline,   // a file whose bytes take memory
   kMarked,   // a block that is to get another storage policy
   kSlowLog,  // a file with many tiny append blocks
-  kTiny,     // a block of a pack that few bytes came to
+  kTiny,     // a pack's block that was sealed with few bytes
 };
 inline constexpr size_t kRewriteReasons = 7;
 
@@ -46,19 +46,20 @@ class RewriteIndex {
   // The directories whose trees are being converted.
   const std::set<InodeId>& conversions() const { return conversions_; }
 
-  // Of a block with BlockRow::pack. Ranges that only overlap count for each of their files.
+  // The bytes that files use in a block with BlockRow::pack. Equal ranges count once, and ranges
+  // that only overlap count for each of their files.
   uint64_t live_bytes(BlockId block) const;
-  // Of sealed blocks that files have a part of: the rest, and the rest with its parity or replicas.
+  // The unused bytes of partly used, sealed blocks: without and with their parity or replicas.
   uint64_t dead_bytes() const { return dead_bytes_; }
   uint64_t dead_raw_bytes() const { return dead_raw_bytes_; }
-  // Of the rows in the queue kInline.
+  // The bytes that the files in the queue kInline keep in memory.
   uint64_t inline_bytes() const { return inline_bytes_; }
 
   // Sign 1 adds a row, -1 takes it away.
   void account(const key::Parsed& key, std::string_view value, int sign, LogIndex now);
   void account(InodeId directory, const DirectoryRow& row, int sign);
   void note_cut(BlockId block, FileHandle file);
-  // After a restore: the files that were cut below cluster version 17.
+  // After a restore: queues the files that were truncated below cluster version 17.
   void find_cuts(const BTreeView& rows);
 
  private:

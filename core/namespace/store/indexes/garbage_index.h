@@ -1,7 +1,7 @@
 #pragma once
 // GarbageIndex: the garbage and the former generations of a group, by state and by chunk server.
 // It is derived from the rows of blocks on every replica, so a new leader hands out orders and
-// reports their sums without a scan. Owned by Tables.
+// reports their sums without a scan. Owned by the RowStore.
 
 #include <cstdint>
 #include <map>

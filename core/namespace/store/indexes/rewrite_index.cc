@@ -1,4 +1,4 @@
-#include "core/namespace/store/rewrite_index.h"
+#include "core/namespace/store/indexes/rewrite_index.h"
 
 #include <algorithm>
 #include <optional>

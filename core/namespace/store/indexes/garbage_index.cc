@@ -1,4 +1,4 @@
-#include "core/namespace/store/garbage_index.h"
+#include "core/namespace/store/indexes/garbage_index.h"
 
 #include "core/base/limits.h"
 #include "core/namespace/store/stored_rows.h"

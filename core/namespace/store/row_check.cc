@@ -1,9 +1,10 @@
-// The part of Tables that checks and takes in the rows of a snapshot or an import.
+#include "core/namespace/store/row_check.h"
 
+#include "core/namespace/store/groups/group_rows.h"
 #include "core/namespace/store/response_coding.h"
 #include "core/namespace/store/schedule_rows.h"
 #include "core/namespace/store/snapshots/old_rows.h"
-#include "core/namespace/store/tables.h"
+#include "core/placement/cluster_map.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -24,7 +25,9 @@ Result<> check_session_row(std::string_view tail, std::string_view bytes) {
   return verdict(decode_response(bytes));
 }
 
-Result<> check_value(const key::Parsed& key, std::string_view bytes) {
+}  // namespace
+
+Result<> check_stored_row(const key::Parsed& key, std::string_view bytes) {
   switch (key.tag) {
     case Tag::kDirectory: return check_row<DirectoryRow>(bytes);
     case Tag::kTimes: return check_row<TimesRow>(bytes);
@@ -54,40 +57,10 @@ Result<> check_value(const key::Parsed& key, std::string_view bytes) {
               static_cast<int>(key.tag));
 }
 
-}  // namespace
-
-Result<> Tables::check(const key::Parsed& key, std::string_view value) {
-  return check_value(key, value);
-}
-
-Result<> Tables::check(std::string_view key, std::string_view value) {
+Result<> check_stored_row(std::string_view key, std::string_view value) {
   const auto parsed = key::parse(key);
-  if (parsed) return check_value(*parsed, value);
+  if (parsed) return check_stored_row(*parsed, value);
   return fail(Code::kUnsupported, "a key of {} bytes is not known to this build", key.size());
-}
-
-Result<> Tables::restore(std::string_view key, std::string_view value) {
-  TRY_VOID(check(key, value));
-  if (key::tag_of(key) == Tag::kNode) map_.restore(*placement::decode_node(value));
-  is_restoring_ = true;
-  write(std::string(key), value);
-  is_restoring_ = false;
-  return {};
-}
-
-void Tables::finish_restore() {
-  if (partitioned()) counters_ = scan_counters();  // rows came before that of the group
-  rewrites_.find_cuts(rows_);
-  auto scan = scan_uses();
-  for (const auto& [id, use] : scan.uses) {
-    const auto known = directories_.find(id);
-    if (known != directories_.end()) known->second.below = use;
-  }
-  unsealed_ = std::move(scan.unsealed);
-  unfinished_ = std::move(scan.unfinished);
-  retentions_ = std::move(scan.retentions);
-  space_ = scan_space();
-  space_.growing_versions = std::move(scan.growing_versions);
 }
 
 }  // namespace dogfs::metadata

@@ -1,0 +1,44 @@
+#pragma once
+// ObjectIndex: the settings of the buckets and the multipart uploads, derived from the labels of
+// directories, so that an S3 request decodes no labels to find them.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "core/namespace/api/objects/bucket_settings.h"
+#include "core/namespace/store/schema.h"
+
+namespace dogfs::metadata {
+
+// A directory that is labelled with an object key, and holds the uploaded parts.
+struct MultipartUpload {
+  InodeId uploads;  // its parent
+  std::string key;
+  InodeId id;
+  auto operator<=>(const MultipartUpload&) const = default;
+};
+
+class ObjectIndex {
+ public:
+  // Every directory of the root has an entry.
+  const std::map<InodeId, BucketSettings>& buckets() const { return buckets_; }
+  bool any_versioning() const { return versioned_buckets_ > 0; }
+  const std::set<MultipartUpload>& multipart_uploads() const { return multipart_uploads_; }
+  // Directories that have a subdirectory kOldVersions.
+  const std::set<InodeId>& old_version_holders() const { return old_version_holders_; }
+
+  // Returns whether the directory is a multipart upload.
+  bool account(InodeId directory, const DirectoryRow& row, int sign);
+  void account_name(const key::Parsed& parsed, std::string_view value, int sign);
+
+ private:
+  std::map<InodeId, BucketSettings> buckets_;
+  uint64_t versioned_buckets_ = 0;
+  std::set<MultipartUpload> multipart_uploads_;
+  std::set<InodeId> old_version_holders_;
+};
+
+}  // namespace dogfs::metadata

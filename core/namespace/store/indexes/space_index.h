@@ -1,0 +1,37 @@
+#pragma once
+// SpaceIndex: the sums over single rows, which are the counters of the status and the bytes of the
+// ledger of space. A row that several groups hold counts only in the group that owns it.
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/namespace/api/queries.h"
+#include "core/namespace/api/space_counts.h"
+#include "core/namespace/store/btree.h"
+#include "core/namespace/store/indexes/group_index.h"
+#include "core/namespace/store/schema.h"
+
+namespace dogfs::metadata {
+
+class SpaceIndex {
+ public:
+  const Counters& counters() const { return counters_; }
+  // Without the figures that LocalRows::space() takes from other indexes.
+  const SpaceCounts& counts() const { return counts_; }
+  // The size of the keys and values, copies of other groups' rows included.
+  uint64_t row_bytes() const { return row_bytes_; }
+
+  void account(const key::Parsed& parsed, std::string_view value, int sign,
+               const GroupIndex& groups);
+  static Counters recount_counters(const BTreeView& rows, const GroupIndex& groups);
+  static SpaceCounts recount_space(const BTreeView& rows, const GroupIndex& groups);
+  // After a restore, in which rows come before the row that says which slots the group owns.
+  void rebuild(const BTreeView& rows, const GroupIndex& groups);
+
+ private:
+  Counters counters_;
+  SpaceCounts counts_;
+  uint64_t row_bytes_ = 0;
+};
+
+}  // namespace dogfs::metadata

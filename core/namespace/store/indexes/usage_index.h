@@ -1,0 +1,119 @@
+#pragma once
+// UsageIndex: a summary of each directory, with the bytes and entries below it, and the named files
+// whose directory must be found without a path. A file counts while it has a name in this group.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "core/namespace/store/btree.h"
+#include "core/namespace/store/groups/row_guard.h"
+#include "core/namespace/store/indexes/group_index.h"
+#include "core/namespace/store/schema.h"
+
+namespace dogfs::metadata {
+
+// The parts of a directory's row that most operations need, kept decoded.
+struct DirectoryTraits {
+  InodeId parent;  // 0 for the root and for a directory in removal
+  Layout layout;
+  bool implied = false;  // the directory exists only for the object keys below it
+  bool has_default_acl = false;
+  bool lets_all_enter = false;  // by its mode, and it has no ACL
+};
+
+struct DirectorySummary {
+  DirectoryTraits traits;
+  Use below;                    // of the names in this group; the directory itself is not counted
+  bool holds_parts = false;     // the directory is a multipart upload
+  LogIndex use_changed_at;      // the latest log entry that changed `below`
+  LogIndex holding_changed_at;  // the latest log entry that changed its ObjectPresence
+};
+
+// Whether any current objects, and any noncurrent versions, are stored below a directory.
+struct ObjectPresence {
+  bool keys = false;
+  bool versions = false;
+
+  static ObjectPresence of(const Use& use) { return {use.keys > 0, use.versions > 0}; }
+  bool operator==(const ObjectPresence&) const = default;
+};
+
+// Files whose retention is not released, by its end on the trash clock, with their directories.
+using Retentions = std::map<std::pair<uint64_t, FileHandle>, InodeId>;
+
+// The members of UsageIndex that depend on names, counted from the rows.
+struct UsageRecount {
+  std::map<InodeId, Use> uses;
+  std::map<FileHandle, InodeId> unsealed;
+  std::map<FileHandle, InodeId> unfinished;
+  Retentions retentions;
+  std::multiset<FileHandle> growing_versions;
+  uint64_t steps = 0;  // rows and directories visited
+};
+
+class UsageIndex {
+ public:
+  struct Totals {
+    uint64_t named_bytes = 0;  // of all files with a name, in removed trees too
+    uint64_t part_bytes = 0;   // of the parts of multipart uploads
+    bool operator==(const Totals&) const = default;
+  };
+
+  // Null if the directory has no row.
+  const DirectorySummary* find(InodeId directory) const;
+  // These two give the defaults if the directory has no row.
+  const DirectorySummary& summary(InodeId directory) const;
+  Use below(InodeId directory) const { return summary(directory).below; }
+  uint32_t depth(InodeId directory) const;
+  // The directory of packs, which the root does not count; 0: there is none.
+  InodeId packs() const { return packs_; }
+  const std::map<InodeId, Quota>& quotas() const { return quotas_; }
+  // Files whose last block is not sealed, with their directories.
+  const std::map<FileHandle, InodeId>& unsealed() const { return unsealed_; }
+  // Versions that a mount is still writing, with their directories.
+  const std::map<FileHandle, InodeId>& unfinished() const { return unfinished_; }
+  const Retentions& retentions() const { return retentions_; }
+  const Totals& totals() const { return totals_; }
+
+  // A directory keeps its sums when its row is replaced: only forget() drops them.
+  void account(InodeId directory, const DirectoryRow& row, bool is_upload, int sign);
+  void forget(InodeId directory) { directories_.erase(directory); }
+  // For a file that gets or loses its name in `directory`. Returns the amounts that depend on the
+  // file's row. `version`: whether the name is of a noncurrent version; absent if the name stays.
+  Use account_file(InodeId directory, FileHandle file, const FileRow& row, int sign,
+                   std::optional<bool> version);
+  // Changes the sums of the directory and its ancestors. `guard` may be null.
+  void count_upwards(InodeId directory, const Use& amount, int sign, LogIndex now, RowGuard* guard);
+  // Changes the route of count_upwards(), and no sum.
+  void set_parent(InodeId directory, InodeId parent);
+
+  // Visits each directory once. Directories in a cycle, which is corrupt, lack each other's sums.
+  UsageRecount recount(const BTreeView& rows, const GroupIndex& groups) const;
+  // From the sums of the directories, which must be right.
+  Totals recount_totals() const;
+  void adopt(UsageRecount recounted);
+
+  // For an overlay (../row_store.h): the figures that the groups report.
+  void load_use(InodeId directory, const Use& use);
+  void load_unsealed(FileHandle file, InodeId directory) { unsealed_.try_emplace(file, directory); }
+  void load_retentions(const Retentions& retentions, size_t most);
+
+ private:
+  // Adds the sum of each directory to its ancestors; returns the number of steps.
+  uint64_t sum_upwards(std::map<InodeId, Use>& uses) const;
+
+  std::map<InodeId, DirectorySummary> directories_;
+  InodeId packs_;
+  std::map<InodeId, Quota> quotas_;
+  std::map<FileHandle, InodeId> unsealed_;
+  std::map<FileHandle, InodeId> unfinished_;
+  Retentions retentions_;
+  // Noncurrent versions whose last append block was open: no other version changes its length.
+  std::multiset<FileHandle> growing_versions_;
+  Totals totals_;
+};
+
+}  // namespace dogfs::metadata

@@ -1,0 +1,170 @@
+#pragma once
+// RowStore: the B-tree of a group's rows, and its only writer. A write asks the RowGuard, saves old
+// rows for tree snapshots, and updates every index. Readers use a view: Tables, whose reads are
+// guarded, or LocalRows, whose reads are not.
+//
+// An overlay is a store that starts empty and stands for all groups, during one transaction or one
+// read of a tree snapshot. Its guard loads each row on first use.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/namespace/store/btree.h"
+#include "core/namespace/store/groups/change_journal.h"
+#include "core/namespace/store/groups/row_guard.h"
+#include "core/namespace/store/indexes/garbage_index.h"
+#include "core/namespace/store/indexes/group_index.h"
+#include "core/namespace/store/indexes/lease_index.h"
+#include "core/namespace/store/indexes/object_index.h"
+#include "core/namespace/store/indexes/posix_index.h"
+#include "core/namespace/store/indexes/rewrite_index.h"
+#include "core/namespace/store/indexes/space_index.h"
+#include "core/namespace/store/indexes/usage_index.h"
+#include "core/namespace/store/indexes/work_index.h"
+#include "core/namespace/store/row_listener.h"
+#include "core/namespace/store/schema.h"
+#include "core/namespace/store/snapshots/snapshot_index.h"
+#include "core/placement/cluster_map.h"
+
+namespace dogfs::metadata {
+
+class ImportCheck;
+
+// The state that is derived from the rows. In each account(), sign 1 adds a row that was written,
+// and sign -1 subtracts a row that is being replaced or erased.
+struct Indexes {
+  UsageIndex usage;
+  SpaceIndex space;
+  LeaseIndex leases;
+  ObjectIndex objects;
+  PosixIndex posix;
+  GroupIndex groups;
+  WorkIndex work;
+  GarbageIndex garbage;
+  RewriteIndex rewrites;
+  SnapshotIndex snapshots;
+};
+
+// The facts that the overlay of a tree snapshot needs beside its rows.
+struct ShownSnapshot {
+  std::map<InodeId, std::string> directory_names;  // of the directories that were loaded
+  // The row that a directory of the root has today. Nothing: it has lost that name.
+  std::function<std::optional<DirectoryRow>(std::string_view name, InodeId id)> todays_bucket;
+};
+
+class RowStore {
+ public:
+  const BTreeView& tree() const { return rows_; }
+  const Indexes& indexes() const { return indexes_; }
+  const SettingsRow& settings() const { return settings_; }
+  const placement::ClusterMap& map() const { return own().map_; }
+  auto& journal(this auto& self) { return self.journal_; }
+  // As BTree::count_reads(). Overlays on this store count there, too.
+  void count_reads(uint64_t* counter) { rows_.count_reads(counter); }
+  // Sets the listeners, which are null or outlive the store. Returns whether they were set already.
+  bool tell(const RowListeners* listeners) {
+    return std::exchange(listeners_, listeners) == listeners;
+  }
+
+  // --- The guard, which is null unless groups or a tree snapshot need one ---
+  RowGuard* guard() const { return guard_; }
+  void set_guard(RowGuard* guard) const { guard_ = guard; }
+  std::optional<std::string_view> guarded_find(const std::string& key) const;
+  // Comes before a read of anything that the indexes derive from the directory's row.
+  void guard_directory(InodeId directory) const;
+
+  // --- Writing ---
+  // These two change no sum of a directory. An erased row must exist.
+  void write(const std::string& key, std::string_view value, const BTree::Replaced& replaced = {});
+  void erase(const std::string& key);
+  // Writes the value. Without a value, erases the row if this store has it.
+  void put_row(const std::string& key, const std::optional<std::string>& value);
+  void put_directory(InodeId directory, const DirectoryRow& row);
+  // Adds the use of the entry to the directory and its ancestors, or subtracts it.
+  void count_entry(InodeId directory, std::string_view name, const DentryRow& entry, int sign);
+  // The same for a name that this group owns. `version` as in UsageIndex::account_file().
+  void count_named(InodeId directory, const DentryRow& entry, int sign,
+                   std::optional<bool> version = {});
+  // Applies a change of the cluster map, and writes the rows of the changed nodes.
+  template <class Change>
+  auto change_map(Change change) {
+    const MapVersion before = map_.version();
+    auto outcome = change(map_);
+    write_nodes_since(before);
+    return outcome;
+  }
+  void note_cut(BlockId block, FileHandle file) { indexes_.rewrites.note_cut(block, file); }
+  // Writes rows of any kind, each at most once, in any order, and keeps the sums right.
+  void install(const std::vector<RowWrite>& writes);
+  // Rises when install() may have changed the users.
+  uint64_t user_changes() const { return user_changes_; }
+
+  // --- Tree snapshots ---
+  void begin_tree_snapshot(const TreeSnapshot& record);
+  // For save_old_rows(): these two bypass the guard.
+  void write_old_row(const std::string& key, std::string_view value);
+  void erase_old_row(const std::string& key);
+
+  // --- All rows at once: Raft snapshots, imports and splits ---
+  BTreeView freeze() { return rows_.freeze(); }
+  // Errors as for check_stored_row().
+  Result<> restore(std::string_view key, std::string_view value);
+  // After the last restore(): recounts the indexes that depend on several rows.
+  void finish_restore();
+  // The check of a running import, or null. It is a cache: the settings say how far it has come.
+  std::shared_ptr<ImportCheck>& import_check() { return import_check_; }
+  // The rows of the group that the last log entry split off, until the server takes them.
+  std::optional<BTreeView>& split_off() { return split_off_; }
+
+  // --- Overlays ---
+  // This store must be empty. It gets the settings of `own`, with `clock` as the trash clock.
+  void become_overlay_of(const RowStore& own, uint64_t clock);
+  bool is_overlay() const { return own_ != nullptr; }
+  // The group's store below an overlay; otherwise this store.
+  const RowStore& own() const { return is_overlay() ? *own_ : *this; }
+  // Null unless the overlay shows a tree snapshot.
+  const ShownSnapshot* shown_snapshot() const { return shown_; }
+  void show(const ShownSnapshot* shown) { shown_ = shown; }
+  // The guard fills the overlay through these four.
+  void load(const std::string& key, std::string_view value);
+  void load_use(InodeId directory, const Use& use) { indexes_.usage.load_use(directory, use); }
+  void load_facts(FileHandle file, uint32_t pins, InodeId unsealed_in);
+  void load_retentions(const Retentions& retentions, size_t most) {
+    indexes_.usage.load_retentions(retentions, most);
+  }
+
+ private:
+  class Installation;
+  enum class Act { kWritten, kReplaced, kErased };
+
+  key::Parsed announce_change(const std::string& key, std::optional<std::string_view> after);
+  void account(const key::Parsed& parsed, std::string_view value, Act act);
+  void account_directory(InodeId directory, std::string_view value, int sign);
+  bool implied(InodeId directory) const;
+  void count_upwards(InodeId directory, const Use& amount, int sign);
+  void write_nodes_since(MapVersion before);
+
+  BTree rows_;
+  Indexes indexes_;
+  SettingsRow settings_;
+  placement::ClusterMap map_;
+  ChangeJournal journal_;
+  uint64_t user_changes_ = 0;
+  bool is_restoring_ = false;
+  std::shared_ptr<ImportCheck> import_check_;
+  std::optional<BTreeView> split_off_;
+  const RowStore* own_ = nullptr;
+  const ShownSnapshot* shown_ = nullptr;
+  const RowListeners* listeners_ = nullptr;
+  mutable RowGuard* guard_ = nullptr;
+};
+
+}  // namespace dogfs::metadata

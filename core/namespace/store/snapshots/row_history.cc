@@ -1,0 +1,132 @@
+#include "core/namespace/store/snapshots/row_history.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/mutation.h"
+#include "core/namespace/store/groups/packing.h"
+#include "core/namespace/store/stored_rows.h"
+
+namespace dogfs::metadata {
+namespace {
+
+OldRow as_old_row(LocalRows rows, const key::Parsed& key, std::optional<std::string_view> value) {
+  if (!is_in_snapshots(key.tag, value)) return {};
+  OldRow row{std::string(*value)};
+  if (key.tag == Tag::kFile) row.directory = directory_of_file(rows, file_in(key));
+  if (key.tag == Tag::kDirectory) row.name = rows.name_of_directory(InodeId(key.id)).value_or("");
+  return row;
+}
+
+// A conversion lowers a file's row, and then its blocks, which the old rows may name, too.
+void lower_old_policies(RowStore& store, const std::string& key, const placement::Policy& policy) {
+  const std::string first = key::old_row(key, 0);
+  std::vector<std::pair<std::string, std::string>> rows;
+  for (Cursor at = store.tree().seek(first); at.valid() && key::is_same_old_key(first, at.key());
+       at.next())
+    if (!at.value().empty()) rows.emplace_back(at.key(), at.value());
+  for (const auto& [old, before] : rows) {
+    auto row = must_decode<OldRow>(before);
+    auto file = must_decode<FileRow>(row.value);
+    if (file.block_count() == 0 || !policy.is_weaker_than(file.policy)) continue;
+    file.policy = policy;
+    row.value = encode(file, true);
+    store.write_old_row(old, encode(row));
+  }
+}
+
+void keep_old_row(RowStore& store, const std::string& key, std::optional<std::string_view> before,
+                  bool goes) {
+  const std::string old = key::old_row(key, store.indexes().snapshots.newest());
+  Cursor at = store.tree().seek(old);
+  if (!at.valid() || !key::is_same_old_key(old, at.key())) {
+    const std::string value = encode(as_old_row(LocalRows(store), must_parse(key), before));
+    // Mutant M4503: a new name saves no absence.
+    if (value.empty() && MUTANT("M4503")) return;
+    return store.write_old_row(old, value);
+  }
+  // A row that came after the newest snapshot leaves nothing behind.
+  if (!goes || !at.value().empty()) return;
+  const std::string absence(at.key());
+  at.next();
+  if (at.valid() && key::is_same_old_key(old, at.key())) return;
+  store.erase_old_row(absence);
+}
+
+// An old row has the place of its file or directory, so it is saved before that place changes.
+void keep_old_place(RowStore& store, const key::Parsed& parsed, std::string_view value,
+                    bool is_new) {
+  std::string moved;
+  if (parsed.tag == Tag::kDentry) {
+    const DentryRow entry = must_decode_dentry(value, InodeId(parsed.id));
+    if (entry.kind == EntryKind::kFile && entry.home == InodeId(parsed.id)) return;
+    moved = entry.kind == EntryKind::kFile ? key::file(entry.file()) : key::directory(entry.id);
+  } else {
+    const FileHandle file = file_in(parsed);
+    const InodeId otherwise = is_new ? directory_of_file(LocalRows(store), file) : file.home;
+    if (unpack<SharedFile>(value)->directory == otherwise) return;
+    moved = key::file(file);
+  }
+  const auto row = store.tree().find(moved);
+  if (is_in_snapshots(key::tag_of(moved), row)) keep_old_row(store, moved, row, false);
+}
+
+}  // namespace
+
+bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& parsed,
+                   std::optional<std::string_view> after) {
+  const LocalRows rows(store);
+  const bool is_mark = parsed.tag == Tag::kShared;
+  if (!is_tree_row(parsed.tag) && !is_mark) return false;
+  const std::optional<std::string> before(rows.tree().find(key));
+  if (before == after) return false;
+  if (is_mark && parsed.tail.empty()) {
+    if (!after && unpack<SharedDirectory>(*before)->naming != Naming::kAtHome)
+      keep_old_row(store, key, before, false);
+    return false;
+  }
+  if (is_mark || parsed.tag == Tag::kDentry) {
+    if (before) keep_old_place(store, parsed, *before, false);
+    if (after) keep_old_place(store, parsed, *after, true);
+  }
+  const bool stays = is_in_snapshots(parsed.tag, after);
+  if (is_mark || (!stays && !is_in_snapshots(parsed.tag, before))) return false;
+  // Mutant M4502: the outcome of a transaction saves no old row.
+  const auto is_locked = [&](const auto& lock) { return lock.second.claim.exclusive.around(key); };
+  if (std::ranges::any_of(rows.groups().locks(), is_locked) && MUTANT("M4502")) return true;
+  keep_old_row(store, key, before, !stays);
+  // Mutant M5702: a snapshot names the storage policy from before a conversion.
+  if (parsed.tag != Tag::kFile || !stays || MUTANT("M5702")) return true;
+  const placement::Policy policy = peek_file_policy(*after);
+  // A copy that returns to this group may have been lowered elsewhere.
+  if (before ? policy.is_weaker_than(peek_file_policy(*before)) : !rows.owns(file_in(parsed).file))
+    lower_old_policies(store, key, policy);
+  return true;
+}
+
+OldRow row_at(LocalRows rows, SnapshotNumber snapshot, const std::string& key) {
+  const std::string old = key::old_row(key, snapshot);
+  const Cursor at = rows.tree().seek(old);
+  if (at.valid() && key::is_same_old_key(old, at.key())) return must_decode<OldRow>(at.value());
+  return as_old_row(rows, must_parse(key), rows.tree().find(key));
+}
+
+bool would_keep(LocalRows rows, FileHandle file) {
+  if (!rows.snapshots().any()) return false;
+  return row_at(rows, rows.snapshots().newest(), key::file(file)).exists();
+}
+
+bool knows_policy_of(LocalRows rows, const std::string& key, const OldRow& row) {
+  return key::tag_of(key) != Tag::kFile || rows.owns(file_in(must_parse(key)).file) ||
+         rows.tree().find(key) || must_decode<FileRow>(row.value).block_count() == 0;
+}
+
+InodeId directory_of_file(LocalRows rows, FileHandle file) {
+  if (const auto mark = rows.shared(file)) return mark->directory;
+  const auto& moved = rows.snapshots().moved_files;
+  const auto at = moved.lower_bound({file.file, InodeId()});
+  return at != moved.end() && at->first == file.file ? at->second : file.home;
+}
+
+}  // namespace dogfs::metadata

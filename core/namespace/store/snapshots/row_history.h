@@ -1,0 +1,29 @@
+#pragma once
+// Copy-on-write for tree snapshots (../../snapshots/README.md): saves a row before its first change
+// after a snapshot, and reads a row as of a snapshot. Old rows need no guard, because they follow
+// from a write that the guard has allowed.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/namespace/store/local_rows.h"
+#include "core/namespace/store/snapshots/old_rows.h"
+
+namespace dogfs::metadata {
+
+// Runs before the row `key` gets the value `after`, or is erased, while any snapshot exists.
+// Returns whether the change alters a tree as snapshots show it.
+bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& parsed,
+                   std::optional<std::string_view> after);
+
+// A row of a tree as of a snapshot. Only its owner knows for sure that a row did not exist.
+OldRow row_at(LocalRows rows, SnapshotNumber snapshot, const std::string& key);
+// Whether the file is older than the newest snapshot, which may be of another directory.
+bool would_keep(LocalRows rows, FileHandle file);
+// False if the old row is of another group's file, whose conversions no longer reach this group.
+bool knows_policy_of(LocalRows rows, const std::string& key, const OldRow& row);
+// The directory with the first name of a published file.
+InodeId directory_of_file(LocalRows rows, FileHandle file);
+
+}  // namespace dogfs::metadata
