@@ -19,7 +19,7 @@ _PURE = ("base", "raft", "namespace", "namespace_api", "namespace_store", "names
 _CLIENTS = ("client", "gateway", "node_chunk", "health", "cli")
 # Operations know nothing of groups: the store answers for a partitioned cluster.
 _OPERATIONS = "core/namespace/rules/"
-_OF_GROUPS = re.compile(r"\bpartitioned\(|\btables\.(?:group|local|shared)\(")
+_OF_GROUPS = re.compile(r"\bpartitioned\(|\b(?:local|unguarded|groups)\(\)\.(?:group|row|shared)\(")
 # Who must never reach whom, however the table is edited.
 _APART = [
     ("core/", ("nodes", "sim", "net", "tools")),
@@ -168,7 +168,7 @@ def _groups_in_operations(source):
     if source.path.startswith(_OPERATIONS):
         for match in _OF_GROUPS.finditer(source.statements):
             yield source.line_at(match.start()), f"{match.group(0)}) in an operation", \
-                "let a method of Tables decide what differs with groups"
+                "let a function of the store decide what differs with groups"
 
 
 def _own_header_first(source):
