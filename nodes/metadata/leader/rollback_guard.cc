@@ -26,7 +26,7 @@ constexpr std::string_view kWaysOut =
 }  // namespace
 
 Task<> RollbackGuard::run() {
-  Term watched;  // in which this server was level with its leader at the last look
+  Term watched;  // the term in which this server had caught up with its leader at the last check
   uint64_t blocks = 0;
   for (int looks = 0; looks < kLooksToFollow;) {
     co_await env_.sleep(kLookForLeaderEvery);
@@ -67,7 +67,7 @@ Task<> RollbackGuard::record() {
   const metadata::SettingsRow& row = group_.state().tables().settings();
   if (row.settings.cluster_version >= metadata::kTrustedStatusVersion &&
       row.rolled_back_from < proof_->seen && group_.id() == kRootGroup)
-    (void)co_await group_.propose(metadata::RecordRollback{proof_->seen});  // retried later
+    (void)co_await group_.propose(metadata::RecordRollback{proof_->seen});  // a failure is retried
 }
 
 std::string RollbackGuard::own_evidence() const {
@@ -91,7 +91,7 @@ std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& tes
   if (row.importing || MUTANT("M166")) return std::nullopt;
   const Incarnation at = row.settings.incarnation;
   if (witness == nullptr) {
-    if (group_.id() != kRootGroup) return std::nullopt;  // its map may be behind
+    if (group_.id() != kRootGroup) return std::nullopt;  // its cluster map may lag the root group's
     // A cluster without chunk servers may be new, and wait for an import.
     if (testimony.node.value < row.next_node ||
         state.cluster_map().registered(placement::NodeKind::kChunk) == 0)
@@ -154,7 +154,7 @@ std::string RollbackGuard::evidence() const {
 bool RollbackGuard::trusted() const {
   if (found() || group_.state().settings().incarnation < root_incarnation_) return false;
   if (saw_trusted_leader_ || has_heard_all(placement::NodeState::kDead)) return true;
-  // After a loss of power all chunk servers count as silent, and return within moments.
+  // After a loss of power all chunk servers count as unresponsive, and return within moments.
   return has_heard_all(placement::NodeState::kLive) &&
          std::ranges::any_of(first_heard_, [this](const auto& heard) {
            return env_.now() - heard.second >=
@@ -186,7 +186,7 @@ Task<Result<void>> RollbackGuard::accept() {
         Code::kPrecondition,
         "there is no rollback to accept: no chunk server has seen more than the log has");
   const Incarnation seen = proof_ ? proof_->seen : Incarnation();
-  // Several times only in a cluster whose log could not record what was seen.
+  // The loop repeats only in a cluster whose log could not record the incarnation that was seen.
   do {
     CO_TRY_VOID(co_await group_.propose(metadata::RaiseIncarnation{}));
   } while (group_.state().settings().incarnation <= seen);

@@ -15,7 +15,7 @@ namespace {
 using metadata::EntryKind;
 using metadata::Tag;
 
-constexpr int kRestPerScan = 4;        // times as long as the scans took
+constexpr int kRestPerScan = 4;        // the pause between scans, as a multiple of their duration
 constexpr size_t kFileRowsMax = 1000;  // more than kFilesMax: other groups name some of these files
 
 }  // namespace

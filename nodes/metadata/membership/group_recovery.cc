@@ -27,7 +27,7 @@ struct SurvivingServer {
   const SurvivingDirectory* directory = nullptr;
   chunk::StoreIdentity identity;
   StoredLogs logs;
-  bool is_marked = false;        // by a recovery that was cut off
+  bool is_marked = false;        // an interrupted recovery has marked this directory
   std::set<GroupId> tombstones;  // these groups have moved away, and left no state
 
   raft::Log log_of(GroupId group) const { return raft::Log(raft::Recovered(logs.at(group))); }
@@ -42,11 +42,11 @@ struct SurvivingServer {
 };
 
 struct SurvivingGroup {
-  std::vector<const SurvivingServer*> holders;  // of a log, the best first; a member or not
+  std::vector<const SurvivingServer*> holders;  // servers with a log, member or not; best first
   std::vector<const SurvivingServer*> members;
-  raft::LogPosition last;  // of the log that it goes on from
+  raft::LogPosition last;  // the end of the log that the group continues from
   std::vector<std::string> warnings;
-  // Above all that any survivor has, whether it is a member or not.
+  // The group's new starting position: above the log of every survivor, member or not.
   raft::SnapshotMeta beginning;
 };
 
@@ -173,7 +173,7 @@ Task<Result<void>> replay(Env& env, const SurvivingServer* holder, GroupId id,
   co_return Result<void>();
 }
 
-// A damaged log gives way to the next best.
+// If the best log is damaged, the next best is used.
 Result<void> load_group(SurvivingGroups& groups, GroupStates& states, GroupId id) {
   SurvivingGroup& group = groups.at(id);
   const auto after_entry = [&](const raft::Entry& entry) {
@@ -206,7 +206,7 @@ Task<Result<void>> replay_alone(Env& env, const SurvivingServer* holder, GroupId
   });
 }
 
-// Each forced recovery raises it. Zero if the server has no sound state.
+// Each forced recovery raises the incarnation. Returns 0 if the server has no intact state.
 Result<Incarnation> incarnation_in(const SurvivingServer& server) {
   for (const auto& [id, log] : server.logs) {
     if (server.tombstones.contains(id)) continue;
@@ -219,7 +219,8 @@ Result<Incarnation> incarnation_in(const SurvivingServer& server) {
   return Incarnation();
 }
 
-// Terms and indexes do not compare across a recovery. One that was cut off has marked them all.
+// Terms and indexes do not compare across a recovery. An interrupted recovery has marked all
+// servers.
 Result<void> check_one_history(const std::vector<SurvivingServer>& servers) {
   std::vector<std::pair<Incarnation, const SurvivingServer*>> all;
   for (const SurvivingServer& server : servers) {

@@ -25,7 +25,7 @@ using metadata::Transaction;
 using metadata::TransactionId;
 using metadata::Want;
 
-// Below the time after which a client sends its request again.
+// How long conflicts are retried: less than the time after which a client resends its request.
 constexpr Duration kConflictsPatience = waits::kInsideRequest;
 constexpr Duration kParticipantLimit = waits::kParticipant;
 constexpr Duration kLookAtDecisionsEvery = 200ms;
@@ -158,8 +158,8 @@ Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
   co_return fail(too_many_rounds());
 }
 
-// Before a retry locks anything. The transaction that won may have made the wants needless, as when
-// it has lent new credit. That shows only after its outcome has arrived. False: it has not.
+// Runs before a retry locks anything. The winning transaction may have made the locks needless, as
+// by lending quota. That shows only once its outcome has arrived; returns false if it has not.
 Task<bool> Coordinator::review_wants(Running& running, Plan& plan) {
   const Instant patience = group_.end_of_patience();
   while (const auto hindrance = plan.attempt(running.transaction)) {
@@ -176,8 +176,9 @@ Task<bool> Coordinator::review_wants(Running& running, Plan& plan) {
   co_return true;
 }
 
-// A group that is missed goes first and alone, so that no rows are locked while it fails to answer.
-// A retry then asks its lowest group alone. Rivals meet there, instead of each winning some groups.
+// An unresponsive group goes first and alone, so that no rows are locked while it fails to answer.
+// A retry then asks its lowest group alone. Conflicting transactions meet there, instead of each
+// winning some groups.
 Task<Result<bool>> Coordinator::lock(Running& running, Plan& plan, std::vector<Want> wants) {
   auto by_group = wants_by_group(directory_, group_.id(), wants);
   Result<bool> locked = true;

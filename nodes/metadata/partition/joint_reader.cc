@@ -12,7 +12,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// What the names or keys of a listing follow in their paths.
+// The path prefix of all names or keys of a listing.
 std::string directory_of(const metadata::Query& query) {
   const auto below = [](const std::string& path) { return path == "/" ? path : path + "/"; };
   if (const auto* list = std::get_if<metadata::ListQuery>(&query)) return below(list->path);
@@ -22,7 +22,7 @@ std::string directory_of(const metadata::Query& query) {
   return "/" + std::get<metadata::UploadsQuery>(query).bucket.name + "/";
 }
 
-// A sum has no `from`, and so needs no survey of how far it reads.
+// A sum has no `from`, and so needs no probe of how far it reads.
 HeldPaths paths_read_by(const metadata::Query& query) {
   const std::string directory = directory_of(query);
   const auto of_range = [&](const metadata::KeyRange& range) -> HeldPaths {
@@ -41,7 +41,7 @@ HeldPaths paths_read_by(const metadata::Query& query) {
 struct JointReader::Gathering {
   ShareCaller caller;
   metadata::Question question;
-  // Of the present attempt.
+  // These members describe the current attempt.
   metadata::Spread spread = {};
   std::vector<GroupId> groups;
   std::optional<metadata::QueryResponse> answer;
@@ -87,7 +87,7 @@ Task<Result<bool>> JointReader::try_gather(ReadAttempts& attempts, Gathering& ga
     CO_TRY(steady, co_await gather_round(attempts, gathering, merge, std::move(asks)));
     if (!steady) co_return false;
   }
-  // This group has passed its barrier with its share. The directory must have been the same then.
+  // This group's partial answer included a read barrier. Check that the directory was unchanged.
   hindrance = metadata::read_own(parts_.group.state().tables(), attempts.own_moment(), find_spread);
   if (hindrance) co_return co_await attempts.hindered(*hindrance);
   if (spread != gathering.spread) co_return false;
@@ -110,7 +110,7 @@ Task<Result<bool>> JointReader::gather_round(ReadAttempts& attempts, Gathering& 
          ShareWanted{proto::encode_query(question), gathering.caller, std::move(ask.portion)}});
   }
   CO_TRY(steady, co_await attempts.ask(calls));
-  // An answer tells of a split, and the new group was not asked.
+  // Start again if an answer revealed a split, because the new group was not asked.
   if (!steady || gathering.groups != parts_.directory.groups_meeting(gathering.spread.slots))
     co_return false;
   for (size_t i = 0; i < calls.size(); ++i) {

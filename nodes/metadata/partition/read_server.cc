@@ -15,7 +15,7 @@ namespace {
 // How long one request waits at a locked row. Its reader asks again.
 constexpr Duration kReadWaitsForLock = 100ms;
 
-// Throws a Hindrance unless the group's whole state is as it was at the moment.
+// Throws a Hindrance unless the group's whole state is unchanged since the read began.
 void require_all_steady(const metadata::Tables& tables, const metadata::Moment& moment) {
   metadata::require_covered(tables, moment);
   const metadata::KeyInterval all = metadata::all_keys();

@@ -1,6 +1,6 @@
 #pragma once
-// Tells a client where the names of a directory lie, so that it can store a small file in a pack of
-// the right group before any request for that file was referred. Pure.
+// Tells a client which slots hold a directory's names, so that it can store a small file in a pack
+// of the right group before any request for that file was referred. Pure.
 
 #include <variant>
 

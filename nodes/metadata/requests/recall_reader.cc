@@ -17,7 +17,7 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kRecallHedge = waits::kQuickHedge;
-// Below the time after which a client sends its request again.
+// The read timeout: less than the time after which a client resends its request.
 constexpr Duration kRecallLimit = waits::kInsideRequest;
 
 }  // namespace

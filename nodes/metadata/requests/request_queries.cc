@@ -41,7 +41,7 @@ void RequestService::query(rpc::Peer peer, rpc::Responder respond, metadata::Que
   if (!parts_.group.leading()) return respond(redirect());
   if (auto founded = check_founded(); !founded) return respond(fail(std::move(founded).error()));
   ++served_;
-  // Each group then passes its barrier with its share, and all at the same time.
+  // For a query of several groups, each does its own read barrier, all in parallel.
   if (children_ != nullptr && is_spread(peer, question))
     return children_->spawn(
         respond_jointly(std::move(peer), std::move(respond), std::move(question)));
@@ -173,7 +173,7 @@ metadata::QueryResponse RequestService::answer_at_snapshot(
                  : answer(view, peer, std::move(question));
 }
 
-// The answer matches no position of a log.
+// An answer from a tree snapshot corresponds to no log index.
 Task<Result<rpc::Reply>> RequestService::read_snapshot(rpc::Peer peer,
                                                        metadata::Question question) {
   auto response = co_await parts_.snapshot_reader.answer(std::move(peer), std::move(question));

@@ -28,7 +28,7 @@ namespace {
 
 // The limit on authorising a command again because its preconditions failed.
 constexpr int kAuthorisationsMax = 16;
-// Below the time after which a client sends its request again.
+// How long a command waits for locks: less than the time after which a client resends it.
 constexpr Duration kLockedPatience = waits::kInsideRequest;
 constexpr Duration kLockedRetryEvery = 100ms;
 
@@ -46,7 +46,7 @@ Task<> execute_into(MetadataGroup& group, metadata::Command command, Result<Comm
 
 }  // namespace
 
-// A command on its way.
+// The state of a command while it is being executed.
 struct RequestService::Execution {
   rpc::Call call;
   rpc::Responder respond;
@@ -187,7 +187,7 @@ Result<void> RequestService::authorise(const metadata::StateMachine& view, const
   TRY_VOID(gatekeeper_.clear(view, peer, command));
   TRY_VOID(capability::Issuer(parts_.env.trust(), view.tables(), peer.principal)
                .check(command.operation));
-  // Chunk servers move inline files out of the memory.
+  // Chunk servers are exempt from the memory limit, because they move inline files out of memory.
   const trust::Role role = peer.principal.role;
   const bool from_server =
       role == trust::Role::kChunk || (role == trust::Role::kUnchecked && peer.identity.node);

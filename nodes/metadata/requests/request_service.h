@@ -46,9 +46,9 @@ class RequestService {
   explicit RequestService(const Parts& parts)
       : parts_(parts), gatekeeper_(parts.env, parts.group.state(), parts.users, parts.root) {}
 
-  // For ever. Requests that wait for locks or for other groups run as these children.
+  // Runs until cancelled. Requests that wait for locks or for other groups run in `children`.
   Task<> run(Nursery& children);
-  // For the root group: `add` adds to a status what `survey` has heard from the other groups.
+  // For the root group: `survey` fetches the other groups' figures; `add` adds them to a status.
   void set_others(std::function<void(metadata::ClusterStatus&)> add,
                   std::function<Task<>()> survey);
   // The log records only large changes of free space. `update` gives a server in the maps that
@@ -61,10 +61,10 @@ class RequestService {
   void execute(rpc::Call call, rpc::Responder respond, metadata::Command command);
   void query(rpc::Peer peer, rpc::Responder respond, metadata::Question question);
   Task<Result<rpc::Reply>> stale_query(rpc::Peer peer, metadata::Question question);
-  // This group's share of a listing or a sum (ReadServer::Answerer).
+  // This group's part of a listing or a sum (ReadServer::Answerer).
   metadata::Share share(rpc::Peer peer, metadata::Question question,
                         const metadata::Portion& portion);
-  // SnapshotReader::Answerer.
+  // Answers a query on a tree snapshot; implements SnapshotReader::Answerer.
   metadata::QueryResponse answer_at_snapshot(
       const metadata::StateMachine& view, rpc::Peer peer, metadata::Question question,
       const std::function<metadata::QueryResponse()>& instead);
@@ -94,10 +94,10 @@ class RequestService {
   Task<> execute_jointly(Pending pending, LogIndex tried_at);
   void finish(Pending pending, Result<Committed> committed);
 
-  // Nothing: the answer needs other groups, or a lock is in its way.
+  // Returns nothing if the answer needs other groups, or a row is locked.
   std::optional<Result<rpc::Reply>> answer_alone(rpc::Peer& peer,
                                                  const metadata::Question& question, bool stale);
-  // Whether other groups have shares of the answer, as far as the state shows without a barrier.
+  // Whether other groups have parts of the answer, as far as the state shows without a barrier.
   bool is_spread(rpc::Peer& peer, const metadata::Question& question);
   Task<Result<rpc::Reply>> answer_jointly(rpc::Peer peer, metadata::Question question, bool stale);
   Task<Result<metadata::QueryResponse>> read_jointly(rpc::Peer peer, metadata::Question question,
@@ -119,7 +119,7 @@ class RequestService {
   rights::Gatekeeper gatekeeper_;
   ProposalBacklog backlog_;
   RecallReader recalls_{parts_.env, parts_.rpc, parts_.group, parts_.reader};
-  Nursery* children_ = nullptr;  // while run() does
+  Nursery* children_ = nullptr;  // set only while run() is active
   std::function<void(metadata::ClusterStatus&)> add_others_;
   std::function<Task<>()> survey_others_;
   std::function<void(placement::Node&)> update_space_;

@@ -93,7 +93,7 @@ Task<> HeldBlocks::turn(Term) {
     watched_.clear();
     co_return;
   }
-  // A lost group tells of no releases.
+  // A lost group reports no released blocks, so scan all held blocks when the last snapshot goes.
   if (std::exchange(had_snapshots_, tables.local().snapshots().any()) && !had_snapshots_)
     needs_pass_ = true;
   co_await hear_of_releases();

@@ -60,7 +60,7 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
   co_return Result<void>();
 }
 
-// A snapshot that is not complete needs every row, so the verdicts would have to be made again.
+// An incomplete snapshot needs every old row, so rows checked now would have to be checked again.
 bool OldRowPruner::are_all_complete() const {
   const auto& complete = root_.state().tables().local().snapshots().records;
   return MUTANT("M4507") ||

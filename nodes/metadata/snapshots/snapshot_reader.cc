@@ -16,7 +16,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// By then the client has given up.
+// The time limit of a snapshot read. By then the client has given up.
 constexpr Duration kSnapshotReadLimit = waits::kOperation;
 constexpr Duration kRestOfSnapshotRead = std::chrono::microseconds(100);
 // A group may lack the old rows of the directories above its own, and would refer back.
@@ -112,7 +112,7 @@ Task<metadata::QueryResponse> SnapshotReader::gather(ShareCaller caller,
           {groups[ask.source], ShareWanted{proto::encode_query(part), caller, ask.portion}});
     }
     CO_TRY(replies, co_await calls_.ask_each(std::move(calls)));
-    // An answer tells of a split, and the new group was not asked.
+    // Start again if an answer revealed a split, because the new group was not asked.
     if (groups != calls_.directory().groups_meeting(slots))
       co_return co_await gather(std::move(caller), std::move(question), slots);
     for (size_t i = 0; i < asks.size(); ++i) {

@@ -89,7 +89,7 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(ShareWanted call) {
   co_return co_await parts_.reader.share(std::move(call));
 }
 
-// --- The cut ---
+// --- The consistent cut across groups ---
 
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::FindAppends call) {
   CO_TRY_VOID(co_await parts_.group.host().read_barrier());

@@ -10,8 +10,8 @@
 namespace dogfs::nodes {
 namespace {
 
-constexpr uint64_t kMemoryOfRowBytes = 8;  // beside its key and value
-// From here on the memory of removed rows is not counted on.
+constexpr uint64_t kMemoryOfRowBytes = 8;  // a row's overhead beside its key and value
+// Above this usage, the memory of removed rows no longer counts as reusable.
 constexpr uint64_t kMemoryExhaustedPercent = 95;
 // A measurement reads a few files of the kernel.
 constexpr Duration kMeasureScarceMemoryEvery = 20ms;

@@ -53,7 +53,7 @@ ConversionWalk::ConversionWalk(const metadata::Tables& tables, InodeId top)
   levels_.push_back({top});
 }
 
-// Nothing: the place lies outside the tree.
+// Returns nothing if the directory is outside the tree that is being converted.
 std::optional<placement::Policy> ConversionWalk::policy_at(const metadata::Tables& tables,
                                                            InodeId place) const {
   if (std::ranges::count(metadata::directories_from(tables, place), top_) == 0) return std::nullopt;

@@ -31,7 +31,7 @@ uint64_t moved_block_bytes(const metadata::Tables& tables) {
   return std::min(limits::kMovedBlockBytesMax, tables.settings().settings.block_bytes);
 }
 
-// The length of a block whose shards take half of the room that is left for them.
+// The length of a block whose shards take half of the free space that is left for them.
 uint64_t bytes_with_room(const metadata::Tables& tables, const placement::Policy& policy) {
   std::vector<uint64_t> free;
   for (const auto& [id, node] : tables.map().nodes())
@@ -44,7 +44,7 @@ uint64_t bytes_with_room(const metadata::Tables& tables, const placement::Policy
   return *last / 2 * policy.data_shards();
 }
 
-// Nothing: the new block could not be placed now.
+// Returns nothing if the new block could not be placed now.
 std::optional<PlannedRewrite> planned_move(const metadata::Tables& tables, RewriteReason reason,
                                            uint64_t id, metadata::RewriteTarget target) {
   const bool frees = reason == RewriteReason::kSparse;
@@ -57,7 +57,7 @@ std::optional<PlannedRewrite> planned_move(const metadata::Tables& tables, Rewri
                         .bytes = target.length};
 }
 
-// A guess from the block's first file.
+// Guesses from the block's first file whether snapshots would keep the block after a move.
 bool would_stay_for_snapshots(const metadata::Tables& tables, BlockId block) {
   if (!tables.local().snapshots().any()) return false;
   const auto file = tables.first_referrer(block, {});
@@ -119,8 +119,9 @@ std::span<const metadata::Extent> run_of_one_policy(const metadata::Tables& tabl
 // Ranges of blocks that do not overlap: the offset of each, by its block and its end.
 using JoinableRanges = std::map<std::pair<BlockId, uint64_t>, uint64_t>;
 
-// False: a move would not join the extent with its neighbours. Bytes that a file has twice get only
-// one new place. The extents of an encrypted file never merge, so each of its blocks counts once.
+// Returns false if a move would not join the extent with its neighbours. Bytes that a file has
+// twice get only one new place. The extents of an encrypted file never merge, so each of its blocks
+// counts once.
 bool add_joinable(JoinableRanges& ranges, const metadata::FileRow& row,
                   const metadata::Extent& extent) {
   const uint64_t begin = row.segments.empty() ? extent.block_offset : 0;

@@ -53,7 +53,7 @@ class RewritePlanner {
   // Goes on with the round of one queue.
   void plan(metadata::RewriteReason reason, const Moment& moment, metadata::RowBudget& budget,
             const Plan& plan);
-  // A task has ended. Its sources that are still in their queue rest, longer after each attempt.
+  // Records a task's end. Its sources that are still queued back off, longer after each attempt.
   void ended(const PlannedRewrite& rewrite, const metadata::Tables& tables, Instant now);
 
  private:
@@ -80,7 +80,7 @@ class RewritePlanner {
     Duration length{};
   };
   std::map<Source, Rest> rests_;
-  DueQueue<Source> forgotten_;  // when each rest is
+  DueQueue<Source> forgotten_;  // when each entry of rests_ is dropped
 };
 
 }  // namespace dogfs::nodes

@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration kRewritesIdlePause = 1s;
 constexpr Duration kRewritesBusyPause = 50ms;
-// Of one group at one chunk server.
+// Limits on the recodings that one metadata group runs at one chunk server.
 constexpr size_t kRecodingsPerServer = 16;
 constexpr uint64_t kRecodedBytesPerServer = 256 * limits::kMiB;
 

@@ -113,7 +113,8 @@ Result<void> KeyKeeper::admit_master(const metadata::ChangeKeyRing& change, bool
   TRY(census, watch_.census_for(metadata::encode(change.keys.back())));
   if (gives_up) TRY_VOID(census.check_is_lost());
   auto first = census.common_first_key();
-  if (!first && census.needed == 0) first.error().code = Code::kUnsupported;  // not set up
+  // Encryption is not set up.
+  if (!first && census.needed == 0) first.error().code = Code::kUnsupported;
   if (!first) return fail(first.error());
   if (*first == change.keys[0].master) return {};
   return fail(Code::kPrecondition, "the master key's file was changed meanwhile; try again");
@@ -196,7 +197,7 @@ metadata::QueryResponse KeyKeeper::answer(View view, const metadata::Question& q
   if (auto* location = std::get_if<metadata::FileLocation>(&*answer)) {
     TRY_VOID(add_data_keys(view, *location));
   } else if (auto* object = std::get_if<metadata::ObjectFound>(&*answer)) {
-    // Its reader asks again, and hears what is missing.
+    // Without its keys the location is dropped. The reader then asks again, and gets the error.
     if (object->location && !add_data_keys(view, *object->location)) object->location.reset();
   } else if (auto* inode = std::get_if<metadata::InodeFound>(&*answer)) {
     if (inode->location) TRY_VOID(add_data_keys(view, *inode->location));

@@ -77,7 +77,7 @@ Result<Subject> Authoriser::place(std::string_view path) {
   return Subject{.path = std::string(path), .bucket = std::move(bucket), .key = std::move(counted)};
 }
 
-// In a tree snapshot the bucket's settings of today count. Null: the bucket is gone.
+// In a tree snapshot the bucket's current settings apply. Returns null if the bucket is gone.
 BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
   std::optional<metadata::DirectoryRow> today;
   // Mutant M4513: the bucket policy and the ACL of then grant access.
@@ -128,7 +128,7 @@ Result<Subject> Authoriser::directory(std::string_view path) {
 }
 
 metadata::Opening Authoriser::opening_of(metadata::FileHandle handle, std::string path) const {
-  // Paths in a tree snapshot never change. A ticket would carry a right between then and now.
+  // Snapshots get no ticket: their paths never change, and it would grant rights on the live file.
   if (tables().store().shown_snapshot() != nullptr) return {std::move(path)};
   std::string ticket = capability::opening_ticket(parts_.ticket_key, user().key.key, handle, path);
   return {std::move(path), std::move(ticket)};
@@ -221,7 +221,7 @@ Result<void> Authoriser::require(std::string_view action, Subject& subject,
     question.object = subject.object;
     outcome = decide();
   }
-  // A tag of then may deny a read of a tree snapshot, and allows none.
+  // An object's tags in a tree snapshot may deny a read, but never allow one.
   metadata::Labels untagged;
   if (outcome == kAllowed && tables().store().shown_snapshot() != nullptr) {
     untagged = subject.attributes.labels;

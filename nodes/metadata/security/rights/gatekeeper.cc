@@ -90,7 +90,7 @@ Result<void> Gatekeeper::identify(Principal& principal) {
   // Mutant M520: a group judges a user by rows whose change it waits for.
   if (principal.key && has_pending_rights(state_.tables(), user) && !MUTANT("M520"))
     return fail(rights_are_pending());
-  // The directory of the root group has looked at that list already.
+  // The root group's UserDirectory has already checked the list of disabled users.
   if (user != nullptr &&
       (&root_ == &state_ || !is_listed_as_disabled(root_.tables(), user->caller))) {
     if (has_expired(user->expires, env_.wall_now().seconds())) {
@@ -163,7 +163,8 @@ Result<void> Gatekeeper::check_session(const metadata::Command& command) const {
           const auto owner = tables.unguarded().leases().session(upload->second.client);
           if (owner && !serves(*owner, command))
             return fail(Code::kDenied, "upload {} belongs to another session", op.file.file);
-          // A client whose session has expired comes back with a new one, and is no stranger.
+          // Not kDenied: the upload's own client comes back with a new session when its old one
+          // expires.
           return fail(Code::kPrecondition,
                       "upload {} was begun in an earlier session; put the file again",
                       op.file.file);

@@ -16,7 +16,7 @@ bool is_written(const metadata::Tables& tables, const std::string& begin, const 
   });
 }
 
-// The record of that name, or without a name any record of the kind.
+// Whether a transaction is writing the named record or, without a name, any record of the kind.
 bool is_record_written(const metadata::Tables& tables, std::string_view kind,
                        std::string_view name = {}) {
   const std::string path = fmt::format("{}/{}", kUsersHome, kind);

@@ -174,8 +174,8 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::LocateQuery& que
   return found;
 }
 
-// A file is judged by the path that named it. A directory that is asked for by its id is judged by
-// the path that it has now.
+// A file is authorised by the path that named it. A directory that is asked for by its id is
+// authorised by the path that it has now.
 QueryResponse answer_to(Authoriser& authoriser, const metadata::InodeQuery& query,
                         const Answerer& answer) {
   const bool by_handle = query.path.empty() && !query.inode.is_directory();

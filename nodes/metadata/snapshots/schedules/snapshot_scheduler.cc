@@ -98,7 +98,7 @@ Task<> SnapshotScheduler::take(metadata::Schedule schedule) {
     env_.log().warning("the scheduled snapshot of {} has failed: {}",
                        metadata::shown(schedule.name), run.failure);
   }
-  (void)co_await group_.propose(std::move(run));  // without it, the schedule stays due
+  (void)co_await group_.propose(std::move(run));  // if this fails, the schedule stays due
 }
 
 Task<> SnapshotScheduler::delete_surplus() {
@@ -112,7 +112,7 @@ Task<> SnapshotScheduler::delete_surplus() {
     const metadata::KeepRules rules = *metadata::parse_keep_rules(schedule.keep);
     for (const size_t index : metadata::unkept(rules, series.dates, *trusted)) {
       if (!co_await taker_.remove(series.numbers[index])) may_have_surplus_ = true;
-      if (!in_term() || outdated_) co_return;  // the schedule may keep more by now
+      if (!in_term() || outdated_) co_return;  // the schedule may keep more snapshots by now
     }
   }
 }
