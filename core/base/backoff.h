@@ -13,13 +13,13 @@ class Backoff {
  public:
   constexpr Backoff(Duration first, Duration longest) : first_(first), longest_(longest) {}
 
-  // The pause that follows so many earlier pauses, for a caller that counts them itself.
+  // Returns the delay after `pauses` earlier retries, for a caller that counts retries itself.
   constexpr Duration after(uint64_t pauses) const {
     if (pauses >= 63 || first_.count() > longest_.count() >> pauses) return longest_;
     return first_ * (int64_t{1} << pauses);
   }
   constexpr Duration next() { return after(pauses_++); }
-  // The calls of next() since the last reset().
+  // The number of calls of next() since the last reset().
   constexpr uint64_t pauses() const { return pauses_; }
   constexpr void reset() { pauses_ = 0; }
 
@@ -29,7 +29,7 @@ class Backoff {
   uint64_t pauses_ = 0;
 };
 
-// Between half of the pause and all of it, so that callers that failed together retry apart.
+// Returns a random 50 to 100% of `pause`, so that callers that failed together retry apart.
 inline Duration with_jitter(Duration pause, Random& random) {
   const auto half = static_cast<uint64_t>(pause.count()) / 2;
   return Duration(random.between(half, 2 * half));

@@ -10,7 +10,7 @@ namespace dogfs {
 enum class Code : uint8_t {
   kInvalid = 1,   // the request itself is wrong; it will never succeed
   kNotFound,      // the file, directory, block or shard is not there
-  kExists,        // something is in the way
+  kExists,        // the target already exists
   kPrecondition,  // a version, epoch, lease or emptiness did not hold
   kDenied,        // not permitted
   kUnavailable,   // refused for now: no leader, too few servers, busy; retry
@@ -19,7 +19,7 @@ enum class Code : uint8_t {
   kUnknown,       // may or may not have been applied
   kCorrupt,       // bytes that should be there are wrong
   kNoSpace,       // a disk or quota is full
-  kIo,            // the disk or network said no
+  kIo,            // a disk or network operation failed
   kClosed,        // the connection or the object is closed
   kTooLarge,      // over a limit of limits.h
   kUnsupported,   // a version or format this build does not know

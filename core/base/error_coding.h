@@ -11,7 +11,7 @@
 
 namespace dogfs {
 
-// Never 0, also for an error without a reason.
+// Never returns 0, even for an error without a reason.
 uint32_t encode_reason(const Error& error);
 // If `reason` is 0, the reason is read from the message, as older releases worded it.
 Error decode_error(Code code, std::string message, uint32_t reason);

@@ -13,10 +13,10 @@
 
 namespace dogfs {
 
-// `name="value"`, whatever the value holds.
+// Formats `name="value"`, escaping the value as needed.
 std::string metric_label(std::string_view name, std::string_view value);
 
-// The requests of one kind.
+// Counts the requests of one kind, with their failures and a histogram of their durations.
 class RequestCounts {
  public:
   void add(Duration took, bool failed);
@@ -32,15 +32,15 @@ class RequestCounts {
   uint64_t failures_ = 0;
 };
 
-// Samples may come in any order. `labels`: of metric_label(), with commas between.
+// Collects samples in any order. `labels` are results of metric_label(), joined with commas.
 class Metrics {
  public:
-  // A counter if the name ends with "_total", else a gauge.
+  // Adds a counter if the name ends with "_total", else a gauge.
   void add(std::string_view name, std::string_view help, uint64_t value,
            std::string_view labels = {});
-  // In seconds.
+  // Adds a duration, expressed in seconds.
   void add(std::string_view name, std::string_view help, Duration value);
-  // PREFIX_requests_total, PREFIX_errors_total and PREFIX_request_duration_seconds.
+  // Adds PREFIX_requests_total, PREFIX_errors_total and PREFIX_request_duration_seconds.
   void add(std::string_view prefix, const RequestCounts& counts, std::string_view labels);
 
   std::string text() const;

@@ -1,6 +1,6 @@
 #pragma once
-// The word that was probably meant when somebody typed one that there is not. Pure; for the few
-// words of a command line or a file format.
+// Suggests the word that a user probably meant by an unknown word. Pure functions, meant for small
+// vocabularies such as those of a command line or a file format.
 
 #include <string>
 #include <string_view>
@@ -8,11 +8,11 @@
 
 namespace dogfs {
 
-// So many letters are to be put in, taken out, changed or swapped with the next one to make one
-// word the other.
+// The edit distance: the number of insertions, deletions, substitutions and swaps of adjacent
+// letters that turn `a` into `b`.
 size_t word_distance(std::string_view a, std::string_view b);
 
-// Empty when none is near.
+// Returns an empty string if no word is close to `typed`.
 std::string nearest_word(std::string_view typed, const std::vector<std::string>& words);
 
 }  // namespace dogfs

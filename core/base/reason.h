@@ -18,7 +18,7 @@ enum class Reason : uint8_t {
   kNoGroupLeader = 3,      // the caller found no leader of the metadata group Error::group
   kOutdatedClearance = 4,  // rights changed between their check and the log entry
   kRightsPending = 5,      // a change of rights has not reached every group yet
-  kStaleDecision = 6,      // a key or its bucket changed after the gateway had judged the request
+  kStaleDecision = 6,      // a key or its bucket changed after the gateway had checked the request
 
   // Paths.
   kNotDirectory = 10,

@@ -11,11 +11,11 @@
 
 namespace dogfs {
 
-// UTF-8 with line feeds and no byte order marks, from UTF-8, UTF-16 or UTF-32 with any line ends.
-// Text in an 8-bit encoding keeps its bytes. kInvalid, with a message that follows a file's name.
+// Converts UTF-8, UTF-16 or UTF-32 with any line ends to UTF-8 with line feeds and no byte order
+// marks. 8-bit encodings keep their bytes. A kInvalid message is worded to follow a file name.
 Result<std::string> decode_saved_text(std::string_view bytes);
 
-// Without blanks, line ends, no-break spaces and byte order marks at either end.
+// Strips blanks, line ends, no-break spaces and byte order marks at either end.
 std::string_view without_padding(std::string_view text);
 
 struct SavedLine {
@@ -25,15 +25,15 @@ struct SavedLine {
 // Decodes the bytes, and leaves out empty lines and lines that hold only a comment.
 Result<std::vector<SavedLine>> saved_lines(std::string_view bytes);
 
-// A comment follows a blank, and begins with "#", "; " or "// ".
+// Strips a trailing comment, which follows a blank and begins with "#", "; " or "// ".
 std::string_view without_comment(std::string_view line);
-// The same for a secret, which may itself hold such characters: a comment counts only behind a
-// single word or a closing quote. The quotes are removed.
+// Strips the quotes and the trailing comment of a secret. A secret may contain comment characters,
+// so a comment is recognised only after a single word or a closing quote.
 std::string_view saved_value(std::string_view line);
-// The value of a text that holds nothing else; empty if there is no value. kInvalid.
+// Returns the only value in the text, or "" if there is none. Any other text gives kInvalid.
 Result<std::string> saved_secret(std::string_view bytes);
 
-// Decodes JSON, and blanks out "#", "//" and "/* */" comments. Lines and columns stay.
+// Decodes JSON, and blanks out "#", "//" and "/* */" comments. Positions are preserved.
 Result<std::string> saved_json(std::string_view bytes);
 
 }  // namespace dogfs

@@ -8,10 +8,10 @@
 namespace dogfs {
 
 struct ThreadWork {
-  // These two stay 0 in a program that does not link tools/free_lists.
-  uint64_t frames = 0;       // of coroutines
-  uint64_t allocations = 0;  // by operator new, without the frames
-  // Of the contents of files and the bodies of messages, by the product's own code.
+  // `frames` and `allocations` stay 0 in a program that does not link tools/free_lists.
+  uint64_t frames = 0;       // coroutine frames allocated
+  uint64_t allocations = 0;  // calls of operator new, excluding coroutine frames
+  // Bytes of file contents and message bodies that DogFS's own code has copied.
   uint64_t copied_bytes = 0;
   uint64_t checksummed_bytes = 0;  // by CRC32C
 };

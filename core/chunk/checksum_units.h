@@ -1,7 +1,7 @@
 #pragma once
-// ChecksumUnits: which bytes of a shard have a checksum of their own in its file. Each cell is cut
-// into units from its beginning, so that whoever reads a few bytes verifies a few, and the last
-// unit of a cell may be shorter. A plain value.
+// ChecksumUnits: the ranges of a shard that each have a checksum in the shard file. Each cell is
+// divided into units, so that a small read verifies only a few bytes. The last unit of a cell may
+// be shorter. A plain value.
 
 #include <algorithm>
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace dogfs::chunk {
 
 struct ChecksumUnits {
   uint32_t cell_bytes = 0;
-  uint32_t unit_bytes = 0;  // 0: a cell is one
+  uint32_t unit_bytes = 0;  // 0: each cell is a single unit
   uint64_t shard_length = 0;
 
   uint64_t size() const { return unit_bytes == 0 ? cell_bytes : std::min(unit_bytes, cell_bytes); }
@@ -21,7 +21,7 @@ struct ChecksumUnits {
     return shard_length / cell_bytes * per_cell() +
            (shard_length % cell_bytes + size() - 1) / size();
   }
-  // The one that byte `offset` is in.
+  // Returns the index of the unit that contains byte `offset`.
   uint64_t at(uint64_t offset) const {
     return offset / cell_bytes * per_cell() + offset % cell_bytes / size();
   }

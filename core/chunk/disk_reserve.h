@@ -22,7 +22,7 @@ inline uint64_t free_on(const Space& disk, RoomUse use) {
   return disk.free_bytes - std::min(disk.free_bytes, placement::kept_from(use, disk.total_bytes));
 }
 
-// kNoSpace unless the disk can take so many bytes for this use.
+// Fails with kNoSpace unless the disk has `bytes` free for this kind of use.
 inline Result<void> check_reserve(const Space& disk, uint64_t bytes, RoomUse use) {
   const uint64_t free = free_on(disk, use);
   if (free >= std::max<uint64_t>(bytes, 1)) return {};

@@ -15,9 +15,9 @@
 namespace dogfs::chunk {
 
 struct Disks::Directory {
-  // One stretch of time in which the disk is used: the guard on it, and the env that has this disk.
-  // A guard that was given up stays so. Hence nothing that was begun before a failure touches the
-  // disk after its return.
+  // One period of service of the disk, with its DiskGuard and an Env that uses the guard. An
+  // abandoned guard is never reused, so no I/O that began before a failure touches the disk after
+  // it has come back.
   struct Use {
     Use(Env& outer, Directory& directory)
         : guard(
@@ -50,23 +50,23 @@ struct Disks::Directory {
         use(std::make_unique<Use>(env, *this)) {}
 
   bool failed() const { return !failure.empty(); }
-  // Why it takes no shard, whatever bytes are free; empty when it does.
+  // Returns why the directory accepts no shards regardless of free bytes, or "" if it does.
   std::string no_room() const;
-  // Store::begin, noting what was asked for and whether it was refused.
+  // Calls Store::begin, and records the request and whether the disk refused it.
   Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardName shard, StripeShape shape,
                                                    uint64_t expected_bytes, ShardOrigin origin,
                                                    RoomUse purpose);
-  // Does again what was refused, with a file that is removed at once.
+  // Probes for free space by repeating the refused allocation with a temporary file.
   Task<Result<void>> try_room(uint64_t bytes);
 
   const DataDirectory place;
   const uint64_t number;
   const std::string name;
-  Disk& disk;  // without a guard
+  Disk& disk;  // the raw disk, not wrapped in a DiskGuard
   Event suspected;
   Event refused;
   Event reopened;
-  // Tasks may still refer to these. They hold no shards, and returns are rare.
+  // Kept because tasks may still refer to them. They hold no shards, and disks rarely come back.
   std::vector<std::unique_ptr<Use>> former_uses;
   std::vector<std::unique_ptr<Store>> former_stores;
   std::unique_ptr<Use> use;
@@ -77,10 +77,11 @@ struct Disks::Directory {
   bool slow = false;
   std::string failure;
   std::string refusal;       // why a file as large as the last shard cannot be made
-  uint64_t shard_bytes = 0;  // of the last shard that was begun
-  std::optional<std::pair<ShardName, StripeShape>> uncreated;  // it, if its file could not be made
+  uint64_t shard_bytes = 0;  // size of the most recently begun shard
+  // The last shard, if creating it failed.
+  std::optional<std::pair<ShardName, StripeShape>> uncreated;
   std::unique_ptr<Store> store;
-  Space space;  // when it was looked at last, less what is reserved
+  Space space;  // as last measured, minus reservations
 };
 
 }  // namespace dogfs::chunk

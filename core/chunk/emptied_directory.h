@@ -13,7 +13,7 @@ namespace dogfs::chunk {
 
 inline constexpr Duration kLookForIdentityEvery = 5s;
 
-// False also when the disk does not say: other checks deal with errors.
+// Whether the identity file is gone. Returns false on a disk error, which other checks handle.
 inline Task<bool> was_emptied(Disk& disk, std::string directory) {
   const auto entries = co_await disk.list(std::move(directory));
   if (!entries) co_return entries.error().is(Code::kNotFound);

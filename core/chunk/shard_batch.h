@@ -1,6 +1,6 @@
 #pragma once
 // The names and the index of a batch: a subdirectory of `shards` that was filled once (README.md).
-// Pure; store_batches.cc does the waiting.
+// Pure; store_batches.cc does the I/O.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@
 namespace dogfs::chunk {
 
 using BatchNumber = uint32_t;
-inline constexpr BatchNumber kNoBatch = 0;  // `shards` itself
+inline constexpr BatchNumber kNoBatch = 0;  // the shard is directly in the directory `shards`
 
 inline constexpr size_t kBatchShardsMin = 128;
 inline constexpr size_t kBatchShardsMax = 4096;
@@ -30,7 +30,7 @@ std::optional<BatchNumber> parse_batch_name(std::string_view text);
 
 std::string encode_batch_index(StoreId directory, BatchNumber number,
                                std::span<const ShardFacts> shards);
-// kCorrupt: it is damaged, has another format, or belongs to another batch or data directory.
+// Fails with kCorrupt if the index is damaged, or of another format, batch or data directory.
 Result<std::vector<ShardFacts>> decode_batch_index(ByteView bytes, StoreId directory,
                                                    BatchNumber number);
 

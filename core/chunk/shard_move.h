@@ -7,8 +7,8 @@
 namespace dogfs::chunk {
 
 // The copy is verified and durable before the original is removed: after an error or a crash the
-// shard is in `from`, in `to`, or in both. `pause` is told of the bytes of each read. Errors of
-// Store::read, Store::begin and ShardWriter.
+// shard is in `from`, in `to`, or in both. `pause` is called with the size of each read. Returns
+// the errors of Store::read, Store::begin and ShardWriter.
 Task<Result<void>> move_shard(Store& from, Store& to, ShardName name, Store::Pause pause);
 
 }  // namespace dogfs::chunk

@@ -1,6 +1,6 @@
 #pragma once
-// AES-256-GCM. A nonce must never be used twice with one key, and nothing that fails to open may be
-// shown to anybody.
+// AES-256-GCM. A nonce must never be used twice with one key, and plaintext that fails
+// authentication must never be revealed.
 
 #include <array>
 #include <cstdint>
@@ -27,8 +27,8 @@ class Aead {
   // Writes the cipher text and then the tag to `out`: plain.size() + kTagBytes bytes. `bound` is
   // authenticated and not stored. `out` may be where `plain` is.
   void seal(const Nonce& nonce, std::string_view bound, std::string_view plain, void* out);
-  // Writes sealed.size() - kTagBytes bytes. False: something was changed, and `out` must not be
-  // used.
+  // Decrypts sealed.size() - kTagBytes bytes into `out`. Returns false if authentication fails;
+  // `out` must then not be used.
   [[nodiscard]] bool open(const Nonce& nonce, std::string_view bound, std::string_view sealed,
                           void* out);
 
@@ -42,10 +42,10 @@ class Aead {
   std::unique_ptr<evp_cipher_ctx_st, Free> context_;
 };
 
-// A short secret under another key: the nonce, the cipher text and the tag.
+// Encrypts a short secret under `key`. Returns the nonce, the ciphertext and the tag.
 std::string wrap(const Key& key, const Nonce& nonce, std::string_view bound,
                  std::string_view secret);
-// Nothing: the key or `bound` is another, or the bytes were changed.
+// Returns nothing if the key or `bound` is wrong, or if the bytes were altered.
 std::optional<std::string> unwrap(const Key& key, std::string_view bound, std::string_view wrapped);
 
 }  // namespace dogfs::crypto

@@ -16,18 +16,18 @@ using Key = std::array<uint8_t, kKeyBytes>;
 inline std::string_view view(const Key& key) {
   return {reinterpret_cast<const char*>(key.data()), key.size()};
 }
-// Nothing unless there are kKeyBytes bytes.
+// Returns nothing unless the input has exactly kKeyBytes bytes.
 std::optional<Key> key_from(std::string_view bytes);
 
-// Takes the same time wherever the two differ.
+// Compares in constant time, regardless of where the inputs differ.
 bool same(std::string_view a, std::string_view b);
 
-// In lower case.
+// Writes lower-case digits.
 std::string to_hex(std::string_view bytes);
-// Takes either case.
+// Accepts upper-case and lower-case digits.
 std::optional<std::string> from_hex(std::string_view text);
 
-// For OpenSSL, to which a null pointer often means "as before".
+// Never returns null, because OpenSSL often takes a null pointer as "keep the previous value".
 inline const unsigned char* bytes_of(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.empty() ? "" : text.data());
 }

@@ -20,18 +20,18 @@ struct DataKey {
   crypto::Key key{};
 };
 
-// `user`: who may put files with it; empty for callers that name nobody.
+// `user` is the user who may write files with the grant; it is empty for anonymous callers.
 metadata::KeyGrant make_grant(uint32_t id, const crypto::Key& ring_key, std::string_view user,
                               const crypto::Key& random);
 // Whether the reference comes from a grant of this key to this user.
 bool was_granted(const crypto::Key& ring_key, const metadata::KeyReference& reference,
                  std::string_view user);
-// For a writer. `salt`: kSaltBytes fresh random bytes.
+// Derives a new data key for a writer. `salt` must be kSaltBytes fresh random bytes.
 DataKey new_data_key(const metadata::KeyGrant& grant, std::string_view salt);
-// For the holder of the ring: the same key again.
+// Derives the writer's data key again, from the ring key and the stored reference.
 crypto::Key data_key_of(const crypto::Key& ring_key, const metadata::KeyReference& reference);
 
-// data_key_of() in half the time: the files of one writer share a grant, whose secret is kept.
+// Caches the secrets of grants, which halves the cost of data_key_of() for one writer's files.
 class GrantSecrets {
  public:
   crypto::Key data_key_of(const crypto::Key& ring_key, const metadata::KeyReference& reference);
@@ -41,10 +41,10 @@ class GrantSecrets {
 };
 
 metadata::KeyReference customer_reference(std::string_view customer_key, std::string_view salt);
-// kInvalid: the key is missing, or has another length than 32 bytes; kDenied: it is another key.
+// kInvalid: the customer key is missing or is not 32 bytes long. kDenied: the key is wrong.
 Result<crypto::Key> customer_data_key(std::string_view customer_key,
                                       const metadata::KeyReference& reference);
-// The same errors, and kInvalid for a key that the file does not need.
+// Fails like customer_data_key(), and with kInvalid if the file needs no customer key.
 Result<void> check_customer_key(const std::optional<metadata::FileEncryption>& encryption,
                                 std::string_view customer_key);
 

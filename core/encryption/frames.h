@@ -1,6 +1,6 @@
 #pragma once
 // Frames: the stored form of a segment's bytes (drawn in README.md). Pure functions that may run on
-// any thread. Stored bytes may come from anybody: they give the plain bytes or an error.
+// any thread. Stored bytes are untrusted: decrypting them gives the plain bytes or an error.
 
 #include <cstdint>
 #include <optional>
@@ -15,14 +15,14 @@
 
 namespace dogfs::encryption {
 
-// Stands before the frames, for a rescue without metadata. Ordinary reads skip it.
+// Precedes the frames, so that data can be rescued without metadata. Ordinary reads skip it.
 struct SegmentHeader {
   static constexpr std::string_view kMagic = "\211DogEnc\1";
   metadata::KeyReference key;
   uint32_t length = 0;  // plain bytes; 0: the segment ends with its file
 };
 std::string encode_header(const SegmentHeader& header);
-// Of the header that `bytes` begin with.
+// Parses the segment header at the start of `bytes`.
 std::optional<SegmentHeader> parse_header(std::string_view bytes);
 
 // Frames that follow each other in a segment. All are full, except the last frame of the segment.
@@ -31,10 +31,10 @@ struct FrameRun {
   bool ends = false;   // the segment ends with this run
 };
 
-// Gives `prefix`, and behind it the frames of the pieces.
+// Returns `prefix`, followed by the encrypted frames of `pieces`.
 Buffer seal_frames(const crypto::Key& key, FrameRun run, std::span<const Buffer> pieces,
                    std::string_view prefix);
-// kCorrupt: a frame was changed, cut or moved, or the key is another.
+// Fails with kCorrupt if a frame was altered, truncated or moved, or if the key is wrong.
 Result<Buffer> open_frames(const crypto::Key& key, FrameRun run, std::span<const Buffer> pieces);
 
 }  // namespace dogfs::encryption

@@ -9,9 +9,9 @@
 namespace dogfs::encryption {
 
 bool is_given_up(const metadata::RingKey& row);
-// The row for a ring that has the master key `master`. It may have been given up before.
+// Marks the key as abandoned, in a ring whose master key is `master`. It may be marked already.
 metadata::RingKey given_up(metadata::RingKey row, uint64_t master);
-// The row as it was before. Other rows stay as they are.
+// Undoes given_up(). Returns the row unchanged if its key was not abandoned.
 metadata::RingKey before_giving_up(metadata::RingKey row);
 
 }  // namespace dogfs::encryption

@@ -13,7 +13,7 @@
 
 namespace dogfs::encryption {
 
-// Names a key in messages, and tells nothing of it. Never 0.
+// Identifies a key in messages without revealing the key. Never returns 0.
 uint64_t fingerprint_of(const crypto::Key& key);
 
 class MasterKeys {
@@ -25,14 +25,15 @@ class MasterKeys {
 
   bool empty() const { return keys_.empty(); }
   std::vector<uint64_t> fingerprints() const;
-  // Appends keys of `former` that are not among these: `needed`, and the first kMasterKeysMax.
+  // Adds missing keys from `former`: the key with fingerprint `needed`, and the first
+  // kMasterKeysMax.
   void retain(const MasterKeys& former, uint64_t needed);
 
   // Sets the fingerprints and the wrapping of `row`, whose id and name are set. `master` is among
   // fingerprints().
   void wrap(metadata::RingKey& row, const crypto::Key& key, uint64_t master,
             const crypto::Key& random) const;
-  // kNotFound: its master key is not among these; kCorrupt: the row was changed.
+  // kNotFound: the row's master key is not in this set. kCorrupt: the row was altered.
   Result<crypto::Key> unwrap(const metadata::RingKey& row) const;
 
  private:

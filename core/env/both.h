@@ -1,5 +1,5 @@
 #pragma once
-// both: awaits two independent tasks side by side, so that two questions cost one round trip. It
+// both: awaits two independent tasks concurrently, so that two requests cost one round trip. It
 // returns when both have ended. Cancelling the caller cancels both.
 
 #include <optional>
@@ -19,7 +19,7 @@ Task<std::pair<First, Second>> both(Env& env, Task<First> first, Task<Second> se
     children.spawn(within_detail::keep_result(std::move(second), of_second));
     return children.join();
   });
-  // A child that throws operation_aborted of itself ends quietly.
+  // A child task that throws operation_aborted on its own ends without a result.
   if (!of_first || !of_second) throw boost::system::system_error(asio::error::operation_aborted);
   co_return std::pair(*std::move(of_first), *std::move(of_second));
 }

@@ -13,11 +13,11 @@ class CancelScope {
   CancelScope(const CancelScope&) = delete;
   CancelScope& operator=(const CancelScope&) = delete;
 
-  // Returns when the task has ended, by itself or by cancel(). A cancellation of the caller passes,
-  // and so does any exception that cancel() has not caused.
+  // Returns when the task has ended, by itself or by cancel(). A cancellation of the caller
+  // propagates, and so does any exception that cancel() has not caused.
   Task<> run(Task<> task);
-  // The task sees it at the co_await that it waits in, or at its next one. Before run(): the task
-  // never begins. After run(): nothing happens.
+  // Cancels the task at its current or next co_await. If called before run(), the task never
+  // begins. If called after run(), nothing happens.
   void cancel();
 
  private:
@@ -25,7 +25,7 @@ class CancelScope {
   Task<> run_and_note(Task<> task, bool& returned);
 
   Env& env_;
-  TaskCancellation* running_ = nullptr;  // of the task in which run() waits
+  TaskCancellation* running_ = nullptr;  // the state of the task that is waiting in run()
   bool cancelled_ = false;
 };
 

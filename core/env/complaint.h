@@ -1,6 +1,6 @@
 #pragma once
-// Complaint: a warning about something that is tried again and again. What is over within some
-// seconds is no news; what lasts is said then, and once a minute from there on.
+// Complaint: a rate-limited warning about an operation that is being retried. Failures in the first
+// five seconds are logged at debug level. After that, one warning is logged per minute.
 
 #include <utility>
 

@@ -28,7 +28,7 @@ class NameCache {
   using Collect = std::move_only_function<Answer()>;
   using LookUp = std::move_only_function<Collect(const std::string& host, OperationRef op)>;
 
-  static constexpr size_t kLookUpsMax = 64;  // at a time
+  static constexpr size_t kLookUpsMax = 64;  // concurrent look-ups
 
   explicit NameCache(LookUp look_up);
   ~NameCache();

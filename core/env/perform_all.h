@@ -1,6 +1,6 @@
 #pragma once
-// perform_all: does many things of one kind beside each other, a bounded number at a time. Budget:
-// lets as many go on as their memory allows.
+// perform_all: runs many tasks of one kind with bounded concurrency. Budget: limits concurrent
+// tasks by the memory that they need.
 
 #include <algorithm>
 #include <cstddef>
@@ -26,7 +26,7 @@ Task<> share_out(Nursery& children, size_t at_once, size_t& next, size_t count, 
 // co_awaits perform(i), a Task<>, for each i below `count`, begun in that order.
 template <class Perform>
 Task<> perform_all(Env& env, size_t at_once, size_t count, Perform perform) {
-  size_t next = 0;  // here, for the children outlive share_out() when this is cancelled
+  size_t next = 0;  // declared here, because the workers outlive share_out() on cancellation
   co_await nursery(
       env, [&](Nursery& children) { return share_out(children, at_once, next, count, perform); });
 }
@@ -35,7 +35,7 @@ class Budget {
  public:
   Budget(Env& env, uint64_t bytes) : bytes_(bytes), changed_(env) {}
 
-  // More than there is at all counts as all of it.
+  // Waits until `bytes` are free. A request above the whole budget waits until nothing is taken.
   Task<> take(uint64_t bytes) {
     while (taken_ > 0 && taken_ + bytes > bytes_) co_await changed_.wait();
     taken_ += bytes;

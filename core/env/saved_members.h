@@ -12,7 +12,7 @@ namespace dogfs {
 
 struct SavedMembers {
   ClusterId cluster{};
-  // They are asked only after the servers that the program was given.
+  // These servers are tried only after the servers that the program was configured with.
   std::vector<Address> servers{};
   // Called on the client's thread when the members of `cluster` have changed. May be empty.
   std::function<void(const std::vector<Address>& members)> save{};

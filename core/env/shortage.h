@@ -1,7 +1,7 @@
 #pragma once
-// What to do when the machine is short of descriptors or memory (kUnavailable of the disk, see
-// disk.h). Most of what fails so is refused, and whoever asked tries again. insist() is for a step
-// that cannot be refused, since what it follows has happened already.
+// Handles a shortage of descriptors or memory (kUnavailable from the disk, see disk.h). Most
+// requests that hit a shortage are refused, and their callers retry. insist() is for a step that
+// cannot be refused, because earlier steps have already taken effect.
 
 #include "core/base/error.h"
 #include "core/env/env.h"
@@ -10,7 +10,7 @@ namespace dogfs {
 
 inline constexpr Duration kShortagePause = std::chrono::milliseconds(50);
 
-// The result of act(), made again as long as it gives kUnavailable.
+// Retries act() for as long as it fails with kUnavailable, and returns its result.
 template <class Act>
 std::invoke_result_t<Act> insist(Env& env, Act act) {
   for (;;) {
@@ -20,8 +20,8 @@ std::invoke_result_t<Act> insist(Env& env, Act act) {
   }
 }
 
-// Whether an operation was refused for want of space, descriptors or memory: the disk works, and
-// may take the same again later.
+// Whether an operation was refused for lack of space, descriptors or memory: the disk works, and a
+// later retry may succeed.
 inline bool is_shortage(const Error& error) {
   return error.is(Code::kNoSpace) || error.is(Code::kUnavailable);
 }

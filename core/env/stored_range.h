@@ -13,7 +13,7 @@ struct StoredRange {
   std::weak_ptr<File> file = {};
   uint64_t offset = 0;
   uint32_t length = 0;
-  uint32_t crc = 0;  // CRC32C of the bytes as they were written; nobody has compared them with it
+  uint32_t crc = 0;  // CRC32C recorded at write time; the stored bytes are not yet verified
 
   bool empty() const { return length == 0; }
 };

@@ -15,7 +15,7 @@ std::optional<int64_t> parse_http_date(std::string_view text);
 
 // "1994-11-06T08:49:37.000Z", as in the XML of S3.
 std::string iso_date(int64_t seconds, int milliseconds = 0);
-// Also without milliseconds, or with any number of digits.
+// The fraction of a second is optional, and may have any number of digits.
 std::optional<int64_t> parse_iso_date(std::string_view text);
 
 // "19941106T084937Z", as in signatures.

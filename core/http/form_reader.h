@@ -1,7 +1,7 @@
 #pragma once
-// FormReader: takes apart the body of a form that a browser sends (multipart/form-data, RFC 7578).
-// Fed with what comes, asked for what is in it, part by part: files pass through, and are never
-// whole in memory. Owned by the request; pure.
+// FormReader: an incremental parser for a browser's form upload (multipart/form-data, RFC 7578).
+// The caller adds bytes as they arrive and pulls events, so a file is never whole in memory. Owned
+// by the request; pure.
 
 #include <cstdint>
 #include <optional>
@@ -12,12 +12,12 @@ namespace dogfs::http {
 
 struct FormPart {
   std::string name;
-  std::optional<std::string> filename;  // a file, not a field
+  std::optional<std::string> filename;  // present if the part is a file, absent for a field
 };
 
 class FormReader {
  public:
-  // The boundary that the header Content-Type names; nothing: it is of no such form.
+  // Returns the boundary in a Content-Type header, or nothing if the type is not a multipart form.
   static std::optional<std::string> boundary(std::string_view content_type);
 
   explicit FormReader(std::string_view boundary) : delimiter_("\r\n--" + std::string(boundary)) {}
@@ -25,12 +25,12 @@ class FormReader {
   void add(std::string_view bytes) { waiting_ += bytes; }
 
   enum class Event : uint8_t {
-    kWaits,    // for more bytes
-    kPart,     // one begins: part()
-    kBytes,    // of its content: take()
-    kPartEnd,  // it was all
-    kEnd,      // of the form; what follows is ignored
-    kBroken,   // it is no such form
+    kWaits,    // more input is needed
+    kPart,     // a part begins: call part()
+    kBytes,    // content of the part is available: call take()
+    kPartEnd,  // the part has ended
+    kEnd,      // the form has ended; further input is ignored
+    kBroken,   // the input is not a valid multipart form
   };
   Event next();
   const FormPart& part() const { return part_; }

@@ -17,31 +17,31 @@ struct Header {
 };
 
 std::string lower_case(std::string_view text);
-// Without spaces and tabs around it.
+// Strips leading and trailing spaces and tabs.
 std::string_view trimmed(std::string_view text);
 // Whether the text can be the name of a header (RFC 9110, 5.6.2).
 bool is_token(std::string_view text);
-// All of the text, but for spaces around it, in decimal digits.
+// Parses the whole text as a decimal number. Surrounding spaces are allowed.
 std::optional<int64_t> parse_integer(std::string_view text);
 // The items of a comma-separated list, trimmed, without empty items (RFC 9110, 5.6.1). A comma
 // between double quotes does not separate.
 std::vector<std::string_view> list_items(std::string_view list);
 
-// Of one request. It also bounds lists that name or become headers, whose readers compare each
-// item with each header.
+// The most headers in one request. The limit also bounds lists that name or become headers, whose
+// readers compare each item with each header.
 inline constexpr size_t kHeadersMax = 512;
 
 class Headers {
  public:
-  // A value cannot end its line: control characters become spaces. The name is not checked; who
-  // writes a message leaves out names that are no tokens.
+  // Replaces control characters in the value with spaces, so that it cannot end its line. The name
+  // is not checked here; the message writer omits names that are not tokens.
   void add(std::string_view name, std::string_view value);
-  // Instead of all others of that name.
+  // Replaces all headers of that name.
   void set(std::string_view name, std::string_view value);
 
-  // The first one. `name` is in lower case.
+  // Returns the value of the first header called `name`, which must be in lower case.
   std::optional<std::string_view> find(std::string_view name) const;
-  // Empty when it is not there.
+  // Returns an empty string if the header is absent.
   std::string_view get(std::string_view name) const { return find(name).value_or(""); }
   bool has(std::string_view name) const { return find(name).has_value(); }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Percent-encoding of RFC 3986, and the query of an address. Plain functions; what is not well
-// formed gives nothing.
+// Percent-encoding of RFC 3986, and the query of a URL. Plain functions; they return nothing for
+// malformed input.
 
 #include <optional>
 #include <string>
@@ -10,15 +10,15 @@
 
 namespace dogfs::http {
 
-// All but letters, digits and "-._~" as "%2F"; slashes stay if told so.
+// Escapes every byte except letters, digits, "-._~" and, with `keep_slashes`, "/".
 std::string percent_encode(std::string_view text, bool keep_slashes = false);
-// Nothing when a % is not followed by two hexadecimal digits. In a query a + is a space.
+// Returns nothing if a % is not followed by two hexadecimal digits. In a query a + is a space.
 std::optional<std::string> percent_decode(std::string_view text, bool in_query = false);
 
 // "a=1&b" as {"a", "1"}, {"b", ""}, decoded, in order.
 using Query = std::vector<std::pair<std::string, std::string>>;
 std::optional<Query> parse_query(std::string_view text);
-// The value of the first of that name.
+// Returns the value of the first parameter called `name`.
 std::optional<std::string_view> find(const Query& query, std::string_view name);
 
 }  // namespace dogfs::http

@@ -1,6 +1,6 @@
 #pragma once
-// The header Range (RFC 9110, section 14): one range of bytes. Several at once, and other units,
-// are left aside, as the standard allows: the whole is sent then.
+// Parses the Range header (RFC 9110, section 14) for a single byte range. Multiple ranges and other
+// units are ignored, as the standard allows; the whole body is then sent.
 
 #include <cstdint>
 #include <optional>
@@ -15,8 +15,8 @@ struct ByteRange {
 };
 
 struct RangeAnswer {
-  std::optional<ByteRange> range;  // absent: all of it
-  bool unsatisfiable = false;      // it lies behind the end: 416
+  std::optional<ByteRange> range;  // absent: the whole body
+  bool unsatisfiable = false;      // the range starts past the end: status 416
 };
 
 RangeAnswer parse_range(std::string_view header, uint64_t size);

@@ -20,8 +20,8 @@ Response execute_command(Tables& tables, const EntryContext& entry, const Comman
 // Applies the log entry of a command. It may also answer Elsewhere or Unfinished.
 Response execute_in_group(Tables& tables, EntryContext entry, const Command& command);
 
-// A dry run by the leader, before it proposes the command with this transaction. Nothing: all
-// needed locks are held, and `needed` gets the part of the read sets that the entry uses.
+// A dry run by the leader, before it proposes the command with this transaction. Returns nothing if
+// all needed locks are held; `needed` then gets the part of the read sets that the entry uses.
 std::optional<Hindrance> rehearse(const StateMachine& machine, const Command& command,
                                   const Transaction& transaction,
                                   std::vector<ReadSet>* needed = nullptr);

@@ -12,7 +12,7 @@
 namespace dogfs::oidc {
 
 // The three values of one login. All come from one random seed that only the browser keeps, so any
-// gateway can finish the login, and none stores anything. No value tells another.
+// gateway can finish the login, and none stores anything. No value reveals another.
 struct LoginSecrets {
   explicit LoginSecrets(std::string_view seed);
 
@@ -21,7 +21,7 @@ struct LoginSecrets {
   std::string verifier;
 };
 
-// The method S256.
+// The PKCE code challenge, by the method S256.
 std::string code_challenge(std::string_view verifier);
 
 struct ClientRegistration {
@@ -30,11 +30,11 @@ struct ClientRegistration {
   std::vector<std::string> scopes = {};  // empty: profile, email and groups, where offered
 };
 
-// Where the browser goes. `provider` has an authorization endpoint.
+// The URL to which the browser is redirected. `provider` must have an authorization endpoint.
 std::string authorization_url(const ProviderMetadata& provider, const ClientRegistration& client,
                               const LoginSecrets& login, std::string_view redirect);
 
-// What the provider sent back through the browser.
+// The parameters that the provider sent back through the browser.
 struct AuthorizationAnswer {
   std::string state;
   std::string code;
@@ -42,7 +42,7 @@ struct AuthorizationAnswer {
   std::string error = {};
   std::string error_description = {};
 };
-// kDenied: it answers another login, comes from another issuer, or is a refusal.
+// Fails with kDenied if the answer is for another login, is from another issuer, or is a refusal.
 Result<void> check_answer(const AuthorizationAnswer& answer, const LoginSecrets& login,
                           const ProviderMetadata& provider, std::string_view issuer);
 
@@ -51,7 +51,7 @@ struct ProviderRequest {
   std::string authorization = {};  // the header's value
   std::string form = {};           // empty: a GET
 };
-// Asks for the tokens of a code. `provider` has a token endpoint.
+// The request that exchanges a code for tokens. `provider` must have a token endpoint.
 ProviderRequest token_request(const ProviderMetadata& provider, const ClientRegistration& client,
                               const LoginSecrets& login, std::string_view redirect,
                               std::string_view code);
@@ -60,8 +60,8 @@ struct IssuedTokens {
   std::string id_token;
   std::string access_token;  // empty: there is none that fits into a header
 };
-// The body of the answer. kDenied: the provider refuses the code; kUnavailable: it refuses the
-// client, or sends something else.
+// Parses the token endpoint's response body. kDenied: the provider refuses the code; kUnavailable:
+// it refuses the client, or sends something else.
 Result<IssuedTokens> read_issued_tokens(std::string_view text);
 
 }  // namespace dogfs::oidc

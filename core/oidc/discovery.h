@@ -1,5 +1,5 @@
 #pragma once
-// Where a provider is: its URLs, and the document that lists them (OpenID Connect Discovery 1.0,
+// The URLs of an identity provider, and the document that lists them (OpenID Connect Discovery 1.0,
 // sections 3 and 4). Pure.
 
 #include <cstdint>
@@ -20,22 +20,22 @@ struct Url {
   uint16_t port = 0;
   std::string target;  // path and query
 
-  // kInvalid, also for plain http to anywhere but this machine.
+  // Fails with kInvalid for a malformed URL, and for plain http to any host but this machine.
   static Result<Url> parse(std::string_view text);
 };
 
-// Where the issuer's document is. kInvalid: the text cannot name an issuer.
+// The URL of the issuer's discovery document. kInvalid: the text cannot name an issuer.
 Result<Url> discovery_url(std::string_view issuer);
 
 struct ProviderMetadata {
   Url keys;
-  // A provider that serves only programs may have none of these.
+  // A provider that serves only programs may have none of these endpoints.
   std::optional<Url> authorization;
   std::optional<Url> token;
   std::optional<Url> user_info;
   std::vector<std::string> scopes;
   bool secret_in_body = false;  // the token endpoint takes no Basic authentication
-  bool names_issuer = false;    // in its answers to the browser (RFC 9207)
+  bool names_issuer = false;    // authorization responses include the issuer (RFC 9207)
 };
 
 // kInvalid: the document is malformed, names another issuer, or leads from https to http.

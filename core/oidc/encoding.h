@@ -1,6 +1,6 @@
 #pragma once
-// What the documents of OpenID Connect are made of: base64url (RFC 7515, section 2), members of
-// JSON objects, and forms. Pure.
+// The encodings used by OpenID Connect: base64url (RFC 7515, section 2), members of JSON objects,
+// and forms. Pure.
 
 #include <optional>
 #include <string>
@@ -16,10 +16,10 @@ namespace dogfs::oidc {
 
 // Without padding.
 std::string to_base64url(std::string_view bytes);
-// Takes only the one spelling that to_base64url() gives.
+// Accepts only the canonical form that to_base64url() writes.
 std::optional<std::string> from_base64url(std::string_view text);
 
-// kInvalid, with a message that begins with `subject`.
+// Parses a JSON object. Fails with kInvalid, with a message that begins with `subject`.
 Result<nlohmann::json> read_object(std::string_view text, std::string_view subject);
 // Empty if the member is absent or no string.
 std::string text_member(const nlohmann::json& object, std::string_view name);
@@ -28,7 +28,7 @@ std::vector<std::string> texts_member(const nlohmann::json& object, std::string_
 
 // application/x-www-form-urlencoded, which is also the query of a URL.
 std::string form_text(const http::Query& fields);
-// Another party's text for a message: in quotes, escaped and cut short.
+// Quotes, escapes and shortens untrusted text for use in a message.
 std::string cited(std::string_view text);
 
 }  // namespace dogfs::oidc

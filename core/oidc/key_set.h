@@ -21,7 +21,7 @@ struct Signature {
   std::string bytes;
 };
 
-// kDenied, with the accepted algorithms.
+// Fails with kDenied for an unsupported algorithm; the message lists the accepted algorithms.
 Result<void> check_algorithm(std::string_view algorithm);
 
 class KeySet {

@@ -13,23 +13,23 @@
 
 namespace dogfs::oidc {
 
-inline constexpr size_t kTokenBytesMax = 20'000;  // as at Amazon
-inline constexpr int64_t kLeewaySeconds = 60;     // for the clocks of provider and gateway
+inline constexpr size_t kTokenBytesMax = 20'000;  // the same limit as in AWS
+inline constexpr int64_t kLeewaySeconds = 60;     // allowed clock skew to the provider
 
 struct ProviderToken {
   Signature signature;
   std::string type;    // in lower case; empty: the header names none
-  std::string claims;  // JSON, not to be believed before the signature is verified
+  std::string claims;  // JSON; untrusted until the signature is verified
 };
 
-// kDenied: it is no signed token in the compact form, or its algorithm is not accepted.
+// Fails with kDenied unless the text is a signed JWT in compact form, with an accepted algorithm.
 Result<ProviderToken> read_token(std::string_view text);
 
 struct TokenRules {
   std::string issuer;
   std::string client_id;
   std::vector<std::string> audiences = {};  // further trusted audiences
-  // Of a login: the token must be an ID token for `client_id` itself, and repeat this nonce.
+  // Set for a login: the token must be an ID token for `client_id` itself, and repeat this nonce.
   std::optional<std::string> nonce = {};
 };
 
@@ -42,12 +42,12 @@ struct ClaimNames {
 };
 
 struct Person {
-  std::string subject;  // the provider's lasting id
-  std::string name;     // only for people to read; the subject if there is no better
+  std::string subject;  // the provider's permanent id for the person
+  std::string name;     // for display only; defaults to the subject
   std::vector<std::string> groups;
 };
 
-// From the claims of a token, or the answer of the UserInfo endpoint. kDenied: no valid subject.
+// Reads a token's claims or a UserInfo response. kDenied if it has no valid subject.
 Result<Person> read_person(std::string_view claims, const ClaimNames& names);
 
 }  // namespace dogfs::oidc

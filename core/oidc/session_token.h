@@ -1,7 +1,7 @@
 #pragma once
 // Temporary credentials, and the session token that carries them. The token is sealed with
 // AES-256-GCM under a key that all gateways derive, so no gateway stores a session. The token alone
-// opens nothing: it stands in presigned URLs, and hides the secret key. Pure.
+// grants no access: it appears in presigned URLs, and hides the secret key. Pure.
 //
 //   "dogfs1" base64url(nonce, encrypted JSON, tag)
 
@@ -21,7 +21,7 @@ struct TemporaryKey {
   int64_t ends = 0;  // seconds since 1970
   std::string person_id;
   std::string name;
-  std::vector<std::string> groups;  // the provider's
+  std::vector<std::string> groups;  // the person's groups at the identity provider
   std::string session_name;
   std::string policy;  // empty: there is no session policy
   bool operator==(const TemporaryKey&) const = default;
@@ -35,12 +35,12 @@ bool is_session_token(std::string_view text);
 
 class SessionSeal {
  public:
-  // Tokens open only with the same three.
+  // A token can be opened only with the same root secret, issuer and client id.
   SessionSeal(std::string_view root_secret, std::string_view issuer, std::string_view client_id);
 
   // `nonce`: random. The texts of `key` are UTF-8.
   std::string seal(const TemporaryKey& key, const crypto::Nonce& nonce) const;
-  // Nothing: it was changed, or sealed with another key. It may have ended.
+  // Returns nothing if the token was altered or has another key. Does not check its expiry.
   std::optional<TemporaryKey> open(std::string_view token) const;
 
  private:

@@ -25,13 +25,13 @@ class FailureDomains {
  public:
   explicit FailureDomains(const ClusterMap& map);
 
-  // Domains are numbered from 0. of() needs a node that is known: one of the map.
+  // Domains are numbered from 0. of() needs a node that is in the cluster map.
   size_t count() const { return names_.size(); }
   bool knows(NodeId node) const { return domains_.contains(node); }
   size_t of(NodeId node) const { return domains_.at(node); }
   // "zone a", "machine 10.0.0.5", or the name of the server.
   const std::string& name(size_t domain) const { return names_.at(domain); }
-  // All chunk servers that are not gone run on one machine.
+  // Whether all chunk servers that are not gone run on one machine.
   bool one_machine() const { return one_machine_; }
 
  private:

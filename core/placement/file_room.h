@@ -11,15 +11,15 @@
 namespace dogfs::placement {
 
 struct FileRoom {
-  uint64_t bytes = 0;   // of files; the reserve stays free
-  uint32_t needed = 0;  // servers, to store anything
+  uint64_t bytes = 0;   // file bytes that still fit, without using the disks' reserve
+  uint32_t needed = 0;  // the servers needed to store anything
   uint32_t live = 0;
 };
 FileRoom file_room(const ClusterMap& map, const Policy& policy);
 
-// The most bytes that a shard of each block can have together, in any number of blocks. `free`:
-// bytes of each server. Blocks have `width` shards, at least 1, and no fewer than `needed` where
-// not so many servers can take one.
+// The capacity in bytes of one shard position, summed over any number of blocks. `free` has each
+// server's free bytes. A block has `width` shards (at least 1), or as few as `needed` if fewer
+// servers have space.
 uint64_t shard_room(std::vector<uint64_t> free, uint32_t width, uint32_t needed);
 
 }  // namespace dogfs::placement

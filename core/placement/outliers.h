@@ -1,7 +1,7 @@
 #pragma once
-// Outliers: which of several like things are slow, by comparison with the others. The things are
-// the disks of one kind, or the links of chunk servers. README.md gives the rules and their
-// reasons. A plain value of the root group's leader. Pure: the caller supplies the time.
+// Outliers: finds the subjects that are slow compared with their peers. The subjects are the disks
+// of one kind, or the links of chunk servers. README.md gives the rules and their reasons. A plain
+// value of the root group's leader. Pure: the caller supplies the time.
 
 #include <chrono>
 #include <compare>
@@ -20,11 +20,11 @@ class Outliers {
   // An outlier takes kFactor times as long as its peers, and at least kMargin longer.
   static constexpr int kFactor = 10;
   static constexpr Duration kMargin = std::chrono::milliseconds(100);
-  // It is called slow after this time, and this many reports, without a break.
+  // An outlier is marked slow after this time and this many reports without a break.
   static constexpr Duration kSlowAfter = std::chrono::seconds(3);
   static constexpr uint32_t kReportsMin = 4;
-  // It is sound again after this time below half of the limit. Each relapse doubles the time.
-  // Just below the limit it takes the longest time.
+  // A slow subject is healthy again after this time below half of the limit. Each relapse doubles
+  // the time. Just below the limit recovery takes the longest time.
   static constexpr Duration kSoundAfterMin = std::chrono::seconds(5);
   static constexpr Duration kSoundAfterMax = std::chrono::seconds(60);
   // The latency of a measurement that never ends: worse than any other.
@@ -32,12 +32,12 @@ class Outliers {
 
   struct Subject {
     NodeId server;
-    uint32_t disk = 0;  // its index in the server; 0 for links
+    uint32_t disk = 0;  // the disk's index in its server; 0 for links
     auto operator<=>(const Subject&) const = default;
   };
   struct Report {
     std::optional<Duration> latency;  // absent: nothing was measured lately
-    bool called_slow = false;         // by an earlier leader; counts in the first report only
+    bool called_slow = false;  // an earlier leader marked it slow; read in the first report only
   };
 
   void hear(Subject subject, const Report& report, Instant now);
@@ -46,9 +46,9 @@ class Outliers {
   void forget(const std::function<bool(Subject)>& is_gone);
 
   bool slow(Subject subject) const;
-  // It is slow or about to be called so: its reports must keep coming.
+  // Whether the subject is slow or about to be marked slow, so that it must keep reporting.
   bool watched(Subject subject) const;
-  // A verdict needs measurements of sound peers.
+  // Whether measurements of healthy peers are needed to decide about a subject.
   bool wants_peers() const { return wants_peers_; }
   // The median latency of the peers when it was last known.
   std::optional<Duration> usual() const { return compared_ ? std::optional(usual_) : std::nullopt; }

@@ -15,14 +15,14 @@ namespace dogfs::placement {
 // The purpose of a write. The numbers are sent to chunk servers.
 enum class RoomUse : uint8_t {
   kNewData = 0,  // takes none of the reserve
-  kRepair = 1,   // may take half of it
-  kFreeing = 2,  // may take all of it, and frees more bytes than it writes
+  kRepair = 1,   // may use half of the reserve
+  kFreeing = 2,  // may use the whole reserve, because it frees more bytes than it writes
 };
 
 inline constexpr uint64_t kReservePercent = 5;
-inline constexpr uint64_t kReserveBytesMax = 1024 * limits::kMiB;  // of one disk
+inline constexpr uint64_t kReserveBytesMax = 1024 * limits::kMiB;  // per disk
 
-// The bytes that a write must leave free on so many disks, which have this capacity together.
+// The bytes that a write must leave free on `disks` disks with a total of `capacity_bytes`.
 constexpr uint64_t kept_from(RoomUse use, uint64_t capacity_bytes, uint32_t disks = 1) {
   if (use == RoomUse::kFreeing) return 0;
   const uint64_t reserve =
@@ -30,7 +30,7 @@ constexpr uint64_t kept_from(RoomUse use, uint64_t capacity_bytes, uint32_t disk
   return use == RoomUse::kRepair ? reserve / 2 : reserve;
 }
 
-// A block that takes less space afterwards may use the part of repair.
+// A recoding that shrinks the block may use the same part of the reserve as repair.
 inline RoomUse room_use_of_recoding(const Policy& from, const Policy& to) {
   const bool shrinks = to.width() * from.data_shards() < from.width() * to.data_shards();
   return shrinks ? RoomUse::kRepair : RoomUse::kNewData;

@@ -11,7 +11,7 @@
 
 namespace dogfs::placement {
 
-// Best first.
+// How much free space a server has for a shard, from most to least.
 enum class Room : uint8_t {
   kAmple,
   kTight,  // the shard fits, unless other writers come first; also when the size is not known
@@ -30,7 +30,7 @@ constexpr Room room_for(uint64_t shard_bytes, uint64_t capacity_bytes, uint64_t 
   return free - free / 8 >= shard_bytes + headroom ? Room::kAmple : Room::kTight;
 }
 
-// The same for a server that keeps its reserve. `coming_bytes` are promised to it already.
+// Like room_for(), but respects the server's reserve. `coming_bytes` are already assigned to it.
 inline Room room_on(const Node& node, uint64_t shard_bytes, RoomUse use,
                     uint64_t coming_bytes = 0) {
   const uint64_t used = node.used_bytes + coming_bytes;
@@ -39,14 +39,14 @@ inline Room room_on(const Node& node, uint64_t shard_bytes, RoomUse use,
   return room_for(shard_bytes, node.capacity_bytes, used + kept - std::min(kept, kReserveBytesMax));
 }
 
-// Of an ordinary small file.
+// The shard size of a typical small file.
 inline constexpr uint64_t kSmallShardBytes = 64 * limits::kKiB;
 
 inline bool takes_shards(const Node& node, uint64_t shard_bytes = kSmallShardBytes) {
   return room_on(node, shard_bytes, RoomUse::kNewData) != Room::kNone;
 }
 
-// The live chunk servers that take such shards.
+// The number of live chunk servers that have space for a shard of this size.
 inline uint32_t servers_with_room(const ClusterMap& map, uint64_t shard_bytes = kSmallShardBytes) {
   return static_cast<uint32_t>(std::ranges::count_if(map.nodes(), [&](const auto& entry) {
     const Node& node = entry.second;

@@ -42,11 +42,11 @@ class Sites {
   // `machines` names the machine of servers whose address does not tell it.
   explicit Sites(const ClusterMap& map, const std::map<NodeId, std::string>& machines = {});
 
-  // An unknown server is alone at its site.
+  // An unknown server gets a site of its own.
   Site of(NodeId server) const;
   Count count(std::span<const NodeId> servers) const;
-  // `servers` are those that could vote. Nothing is reported of a group that no single loss spares,
-  // or of a domain that holds all servers.
+  // `servers` are those that could vote. Nothing is reported for a group that survives no single
+  // loss anyway, or for a domain that holds all servers.
   std::optional<Exposure> exposure(std::span<const NodeId> voters,
                                    std::span<const NodeId> servers) const;
 

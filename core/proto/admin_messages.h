@@ -24,11 +24,11 @@ namespace dogfs::proto {
 // The master keys of one metadata server, as fingerprints.
 struct MasterKeyHolder {
   NodeId node;
-  std::vector<uint64_t> stored;  // in its file, or printed by its command, in that order
-  std::vector<uint64_t> held;    // in its memory
+  std::vector<uint64_t> stored;  // the keys in its key file or from its key command, in order
+  std::vector<uint64_t> held;    // the keys in the server's memory
   std::string trouble;           // why its file or command could not be read
-  uint64_t needed = 0;           // by its copy of the key ring; 0: the ring is empty
-  bool current = false;          // that copy has all changes that earlier leaders acknowledged
+  uint64_t needed = 0;           // the key that the server's key ring needs; 0: the ring is empty
+  bool current = false;  // the server's key ring has all changes that earlier leaders acknowledged
   void describe(auto& fields) {
     fields(1, "node", node);
     fields.fixed(2, "stored", stored, kAnyCount);
@@ -48,7 +48,7 @@ struct MemberStatus {
   std::string part;      // "voter", "learner", "joining", "leaving"
   std::string progress;  // "probe", "replicate", "snapshot"; empty for the leader itself
   LogIndex match;        // the member holds the log durably up to here
-  bool heard = false;    // within an election timeout
+  bool heard = false;    // the member answered within an election timeout
   uint64_t snapshot_sent = 0;
   uint64_t snapshot_bytes = 0;  // 0: no snapshot is being sent to the member
   bool short_of_space = false;  // the member's disk is full
@@ -102,17 +102,17 @@ struct MetadataStatusReply {
   StoreId store;
   std::string name;  // as the cluster map has it; empty when not known here
   std::string address;
-  bool joint = false;                  // between two configurations
+  bool joint = false;                  // the Raft group is in joint consensus
   std::vector<DiskReports> disks;      // of the chunk servers; only from the leader
   std::optional<RepairReport> repair;  // only from the leader
   trust::Mode security = {};
   uint64_t memory_bytes = 0;                  // resident; 0: not known
   uint64_t memory_limit_bytes = 0;            // 0: not known
-  uint64_t memory_needed_bytes = 0;           // counted against that limit; 0: not known
+  uint64_t memory_needed_bytes = 0;           // counted against the memory limit; 0: not known
   bool overloaded = false;                    // the server has refused requests in the last seconds
   std::vector<GroupStatus> groups;            // from the leader of a partitioned cluster
   std::vector<MasterKeyHolder> key_holders;   // this server first; none from earlier releases
-  std::vector<std::string> cut_off_gateways;  // that reach no chunk server, as "host:port"
+  std::vector<std::string> cut_off_gateways;  // "host:port" of gateways reaching no chunk server
   void describe(auto& fields) {
     fields(1, "node", node);
     fields.utf8(2, "role", role);
@@ -209,12 +209,12 @@ struct ChangeServersReply {
 struct DrainDiskReply {
   std::string directory;
   bool draining = false;
-  uint64_t shards = 0;  // those being written included
+  uint64_t shards = 0;  // including shards that are being written
   uint64_t logs = 0;
   std::string trouble;  // why the last move failed
   uint64_t bytes = 0;
   std::vector<std::string> targets;
-  uint64_t bytes_per_second = 0;  // at most
+  uint64_t bytes_per_second = 0;  // the drain's rate limit
   void describe(auto& fields) {
     fields(1, "directory", directory);
     fields(2, "draining", draining);

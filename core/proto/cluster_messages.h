@@ -27,7 +27,7 @@ struct RegisterRequest {
   std::string address;  // where others reach the server, "host:port"
   std::string zone;
   std::vector<DiskReport> disks;
-  uint32_t newest_version = 0;  // cluster version that the sender's build understands
+  uint32_t newest_version = 0;  // the newest cluster version that the sender understands
   bool replace_lost = false;    // an operator says that the server of this name has lost its disks
   std::vector<placement::DirectoryStart> starts;
   void describe(auto& fields) {
@@ -130,31 +130,31 @@ struct ShardReportReply {
 struct HeartbeatRequest {
   NodeId node;
   StoreId store;
-  MapVersion map_version;  // the newest that the sender holds
+  MapVersion map_version;  // the newest cluster map that the sender holds
   std::vector<DiskReport> disks;
   std::vector<metadata::DeletedShard> deleted;   // repeated until the leader confirms them
-  std::vector<metadata::ShardVerdict> verdicts;  // repeated until they are recorded
+  std::vector<metadata::ShardVerdict> verdicts;  // check results; repeated until recorded
   std::optional<CompactionReport> compacted;
   std::vector<uint64_t> rewrites;        // the ids of the sender's unfinished RewriteTasks
-  bool serves_clients = false;           // at the moment
+  bool serves_clients = false;           // the sender is serving client requests right now
   bool overloaded = false;               // the sender has refused requests in the last seconds
-  uint32_t wall_seconds = 0;             // since 1970, modulo 2^32; 0: not said
+  uint32_t wall_seconds = 0;             // since 1970, modulo 2^32; 0: not reported
   uint64_t repair_bytes_per_second = 0;  // the sender's limit
-  uint64_t doubts = 0;                 // suspect shards and logs that have no recorded verdict yet
-  std::vector<BlockId> unsalvageable;  // a repair found a stripe with too few intact cells
+  uint64_t doubts = 0;                   // suspect shards and logs without a recorded check result
+  std::vector<BlockId> unsalvageable;    // a repair found a stripe with too few intact cells
   bool report_due = false;             // no whole shard report was compared since the disks changed
   std::optional<LogMark> furthest;     // the latest mark that any leader sent to this server
   std::vector<BlockId> latest_blocks;  // the blocks that the sender wrote to last
   std::string repair_trouble;          // why the last repair failed; empty after a success
   uint32_t life = 0;                   // a random id of this start of the sender
-  uint64_t number = 0;                 // counts up within a life; 0: not said
+  uint64_t number = 0;                 // sequence number since the sender started; 0: not reported
   uint32_t round_trip_us = 0;          // on the sender's quickest path; 0: not known
   uint64_t leaders_digest = 0;         // of the LeaderTable that the sender holds
   // The sums of a report to the groups' leaders; sent once.
   std::optional<ShardReportReply> reported;
-  uint32_t transfer_us = 0;           // of a test transfer with its quickest peer; 0: none lately
-  bool called_late = false;           // a writer has lately reported the sender as slow
-  std::vector<BlockId> working_on;    // the blocks of unfinished repairs and append tasks
+  uint32_t transfer_us = 0;         // time of a test transfer with the fastest peer; 0: none lately
+  bool called_late = false;         // a writer has lately reported the sender as slow
+  std::vector<BlockId> working_on;  // the blocks of unfinished repairs and append tasks
   uint32_t leader_round_trip_us = 0;  // 0: not known
   void describe(auto& fields) {
     fields(1, "node", node);
@@ -243,7 +243,7 @@ struct HeartbeatReply {
   std::vector<metadata::AppendTask> append_tasks;
   std::vector<BlockId> sparse_blocks;      // only leaders of earlier releases send them
   std::vector<std::string> rewrite_tasks;  // each an encoded metadata::RewriteTask
-  uint32_t verdicts_recorded = 0;  // so many verdicts, from the first on, need not be repeated
+  uint32_t verdicts_recorded = 0;  // how many leading `verdicts` of the request are recorded
   uint32_t cluster_version = 0;
   std::vector<metadata::RepairTask> repair_tasks;
   std::optional<LogMark> applied;    // absent when the leader cannot vouch for its log

@@ -32,7 +32,7 @@ struct ChunkServerNews {
   }
 };
 
-// One metadata server's dealings with chunk servers.
+// One metadata server's report on the chunk servers that it serves or has work for.
 struct ChunkServerSummary {
   NodeId sender;
   std::vector<NodeId> awaited;  // chunk servers for which the sender's groups have work

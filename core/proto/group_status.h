@@ -51,13 +51,13 @@ struct ServerFreeing {
 struct GroupStatus {
   GroupId id;  // also the group's first slot
   uint32_t last_slot = 0;
-  bool available = false;  // its leader has answered a moment ago
+  bool available = false;  // the group's leader has answered recently
   NodeId leader;
   Term term;
   std::vector<GroupVoter> voters;
-  bool moving = false;  // its members are being changed
+  bool moving = false;  // the group's members are being changed
   uint64_t rows = 0;
-  uint64_t memory_bytes = 0;  // of its keys and values, on each member
+  uint64_t memory_bytes = 0;  // size of the group's keys and values, on each member
   uint64_t load = 0;          // requests a second
   uint64_t files = 0;
   uint64_t shared_directories = 0;
@@ -124,7 +124,7 @@ struct ChangeGroupsRequest {
   bool dry_run = false;
   std::optional<GroupId> group;  // kMove; kSplit: none means the largest
   uint32_t at = 0;    // kSplit: the slot that a dry run chose, which makes a retry harmless
-  uint32_t into = 0;  // kSplit: take the next step towards so many groups of equal size
+  uint32_t into = 0;  // kSplit: take the next step towards this many groups of equal size
   std::vector<std::string> servers;  // kMove: the new voters, by name or id
   void describe(auto& fields) {
     fields.any_value(1, "action", action);

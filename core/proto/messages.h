@@ -1,6 +1,6 @@
 #pragma once
 // Declares the messages of messages.def, and their codecs, which are compiled once. rpc::serialize
-// and rpc::parse call the codecs. from_wire() answers kInvalid for bytes that are no such message.
+// and rpc::parse call the codecs. from_wire() answers kInvalid for malformed bytes.
 
 #include <cstdint>
 #include <string>

@@ -24,7 +24,7 @@ struct DiskReport {
   uint64_t scrubbed = 0;       // shards checked in the current pass
   uint64_t doubted = 0;        // shards and logs that the scrub found suspect, since the start
   uint64_t logs_scrubbed = 0;  // checks of append logs, since the start
-  uint64_t foreign_files = 0;  // files among the shards that are no shards
+  uint64_t foreign_files = 0;  // unrecognised files in the shard directories
   bool unmounted = false;      // the disk failed because it is empty, or was not given
   bool draining = false;
   // Why a disk with free bytes takes no shards; all its bytes then count as used.
@@ -60,8 +60,8 @@ struct DiskReport {
 
 // The data that a chunk server has moved out of sparse blocks since it started.
 struct CompactionReport {
-  uint64_t blocks = 0;  // that were emptied
-  uint64_t bytes = 0;   // that were stored elsewhere
+  uint64_t blocks = 0;  // blocks emptied
+  uint64_t bytes = 0;   // bytes moved to other blocks
   void describe(auto& fields) {
     fields(1, "blocks", blocks);
     fields(2, "bytes", bytes);
@@ -72,7 +72,7 @@ struct CompactionReport {
 // The garbage on a chunk server's disks, and when it will be deleted.
 struct FreeingReport {
   uint64_t waiting_bytes = 0;  // garbage in its grace period
-  uint64_t ordered_bytes = 0;  // the server is told to delete it, and has not confirmed
+  uint64_t ordered_bytes = 0;  // garbage whose deletion is ordered but not yet confirmed
   uint64_t next_seconds = 0;   // until the first grace period ends
   uint64_t last_seconds = 0;   // until the last grace period ends
   // Adds garbage whose grace period ends in `seconds`.
@@ -103,11 +103,11 @@ struct AbsenceReport {
 // Counts of degraded blocks, from the leader's last scan of all blocks.
 struct RepairReport {
   bool surveyed = false;       // this leader has finished a scan; otherwise the counts are unknown
-  uint64_t blocks = 0;         // that lack shards, or have shards on unresponsive servers
+  uint64_t blocks = 0;         // blocks that lack shards, or have shards on unresponsive servers
   uint64_t at_risk = 0;        // readable, but perhaps not after the next loss
-  uint64_t unreadable = 0;     // until servers are back
-  uint64_t lost = 0;           // for good, as far as is known
-  uint64_t under_way = 0;      // handed to chunk servers
+  uint64_t unreadable = 0;     // blocks that cannot be read until servers return
+  uint64_t lost = 0;           // blocks that appear to be permanently lost
+  uint64_t under_way = 0;      // repairs in flight on chunk servers
   uint64_t without_place = 0;  // no server can take the missing shards
   uint64_t repaired = 0;       // since this leader was elected
   uint64_t moving = 0;         // intact blocks that must leave draining servers
@@ -115,10 +115,10 @@ struct RepairReport {
   std::vector<std::string> unreadable_files = {};  // a sample of paths
   uint64_t without_room = 0;    // the part of `without_place` whose possible servers are full
   uint64_t damaged = 0;         // too many shards are damaged, perhaps at different offsets
-  uint64_t failing = 0;         // whose repair or move has failed several times
+  uint64_t failing = 0;         // blocks whose repair or move has failed several times
   std::string trouble = {};     // the last failure that a worker reported
-  uint64_t exposed = 0;         // the loss of one zone or machine would make them unreadable
-  std::string exposed_to = {};  // one such zone or machine
+  uint64_t exposed = 0;         // blocks unreadable after the loss of one zone or machine
+  std::string exposed_to = {};  // an example of a zone or machine counted in `exposed`
   uint32_t margin = 0;          // further losses that the weakest readable degraded block survives
   std::vector<AbsenceReport> absences = {};
   std::string rollback = {};  // the evidence that the metadata went back in time; empty: none
@@ -154,7 +154,7 @@ struct DiskReports {
   std::vector<DiskReport> disks = {};
   CompactionReport compacted = {};
   FreeingReport freeing = {};
-  int64_t clock_ahead_seconds = 0;   // of the leader's wall clock
+  int64_t clock_ahead_seconds = 0;   // relative to the leader's wall clock
   bool dead = false;                 // unresponsive for long, whatever its state in the cluster map
   bool unchecked = false;            // the server may have losses that the leader has not recorded
   bool overloaded = false;           // the server has refused requests in the last seconds

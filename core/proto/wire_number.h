@@ -1,6 +1,6 @@
 #pragma once
-// What numbers on the wire stand for which types of described messages (wire_writer.h), and what
-// they are called in a .proto file. A number that no value of its type has gives none.
+// WireNumber: how each field type of a described message (wire_writer.h) is encoded as a number,
+// and its name in a .proto file. value() returns nothing for a number outside the type's range.
 
 #include <concepts>
 #include <cstdint>
@@ -58,7 +58,7 @@ struct WireNumber<int64_t> {
   }
 };
 
-// Those that are a uint32 there and fewer here.
+// A uint16_t is a uint32 on the wire, and its range is checked on reading.
 template <>
 struct WireNumber<uint16_t> : WireNumber<uint32_t> {
   static std::optional<uint16_t> value(uint64_t raw) {
@@ -68,7 +68,7 @@ struct WireNumber<uint16_t> : WireNumber<uint32_t> {
   }
 };
 
-// An enum says what it can be: choices(Enum) gives the first and the last.
+// An enum's valid range comes from choices(Enum), which gives the first and the last value.
 template <class Enum>
   requires std::is_enum_v<Enum>
 struct WireNumber<Enum> : WireNumber<uint32_t> {
@@ -102,7 +102,7 @@ struct WireNumber<Strong<Tag, Rep>> : WireNumber<Rep> {
   }
 };
 
-// Ids of all bits, which a varint would only make longer.
+// For ids that use all 64 bits, which a varint would only make longer.
 template <class Id>
 struct WireFixedId {
   static constexpr WireType kType = WireType::kFixed64;
@@ -127,7 +127,7 @@ struct WireNumber<WallTime> {
   static std::optional<WallTime> value(uint64_t raw) { return WallTime{static_cast<int64_t>(raw)}; }
 };
 
-// What fields.fixed() makes of plain numbers.
+// The wire type that fields.fixed() uses for plain integers.
 template <std::unsigned_integral T>
 struct WireFixed {
   static constexpr bool kWide = sizeof(T) == sizeof(uint64_t);

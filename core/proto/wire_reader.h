@@ -1,11 +1,11 @@
 #pragma once
-// WireReader: a described message (wire_writer.h) out of protobuf bytes, which may come from
-// anybody. It takes what protobuf's own parser takes and understands it the same way, for replicas
-// of different builds read one log: fields in any order and of later versions, the last of a number
-// that stands twice, messages that stand twice as one. Then it checks what the description says.
+// WireReader: parses a described message (wire_writer.h) from untrusted protobuf bytes. It must
+// behave exactly like protobuf's parser, because replicas of different builds read one log: fields
+// come in any order, unknown fields are skipped, the last of a repeated scalar wins, and repeated
+// messages are merged. Then it checks the bounds of the description.
 //
-// Errors: kCorrupt for bytes that are no such message; kInvalid and kTooLarge for one that says
-// what cannot be; kUnsupported for an alternative or a constant of a later version.
+// Errors: kCorrupt for malformed bytes; kInvalid and kTooLarge for impossible values; kUnsupported
+// for an alternative or a constant of a later version.
 
 #include <algorithm>
 #include <array>
@@ -29,7 +29,7 @@ namespace dogfs::proto {
 
 class WireReader {
  public:
-  // `what`, for errors: "a command".
+  // `what` names the message in errors, such as "a command".
   template <class T>
   static Result<T> read(std::string_view bytes, std::string_view what) {
     WireReader reader(bytes, what);
@@ -59,7 +59,7 @@ class WireReader {
     }
   }
   void operator()(int number, std::string_view name, Buffer& value, size_t most);
-  // Of a policy and a digest 0 and nothing say that there is none, of others the field itself.
+  // A policy is absent if it is 0, a digest if it is empty, any other type if its field is missing.
   template <class T>
   void operator()(int number, std::string_view name, std::optional<T>& value,
                   size_t most = SIZE_MAX) {
@@ -160,9 +160,9 @@ class WireReader {
     uint32_t at = 0;
   };
   struct Chosen {
-    int number = 0;         // 0: none of them is there
+    int number = 0;         // 0: no alternative is present
     size_t from = 0;        // the first entry behind those of other alternatives
-    bool replaced = false;  // there are such
+    bool replaced = false;  // other alternatives came before the chosen alternative
   };
 
   WireReader(std::string_view bytes, std::string_view what) : bytes_(bytes), what_(what) {}
@@ -197,7 +197,7 @@ class WireReader {
     if (kFieldOf<Kind>.number != chosen.number) return;
     message(chosen.number, variant.template emplace<Kind>(), chosen.from, entries_.size());
   }
-  // What an alternative said that another one replaced has to be well-formed all the same.
+  // An alternative that a later alternative replaces must still be well-formed.
   template <class T>
   void check_structure(size_t to) {
     const bool before = std::exchange(structure_only_, true);
@@ -236,8 +236,8 @@ class WireReader {
   std::string_view bytes_;  // of the outermost message
   std::string_view what_;
   std::vector<Entry> entries_;
-  size_t first_ = 0;  // the first entry of the message that is read; the last are its, too
-  int depth_ = 100;   // messages that may still be opened in each other, as protobuf has it
+  size_t first_ = 0;  // the current message's entries run from this index to the end
+  int depth_ = 100;   // remaining nesting depth; the same limit as protobuf's
   bool structure_only_ = false;
   std::optional<Error> error_;
 };

@@ -16,7 +16,7 @@
 
 namespace dogfs::proto {
 
-// The field that an alternative of a variant stands in.
+// The field number and name of one alternative of a variant.
 struct WireField {
   int number = 0;
   std::string_view name;
@@ -33,7 +33,7 @@ class WireWriter {
     writer.describe(message);
     return std::move(writer.out_);
   }
-  // The same bytes. A first pass measures the nested messages, so that no written byte is moved.
+  // Like bytes_of(), but first measures the nested messages, so that no written byte is moved.
   template <class T>
   static std::string measured_bytes_of(const T& message) {
     WireWriter writer;
@@ -132,16 +132,16 @@ class WireWriter {
     for (const Range& range : list) numbers.push_back(range.length);
     (*this)(lengths, lengths_name, numbers, most);
   }
-  // The message says it of itself; readers refuse another one.
+  // Writes a field with a fixed value, such as a format version. Readers refuse any other value.
   void constant(int number, std::string_view name, uint32_t value) { always(number, name, value); }
 
  private:
-  // Room for the fields of a usual message, and for those that follow a long text.
+  // Spare capacity for the fields of a usual message, and for those that follow a long text.
   static constexpr size_t kSpareBytes = 128;
   // kCount and kMeasure write nothing. kMeasure fills `lengths_`, and kMeasured reads them.
   enum class Pass : uint8_t { kCount, kMeasure, kMeasured, kSingle };
 
-  // A description hands out its members to be read into, too. They are const here again.
+  // describe() is not const because the reader uses it too. The writer changes no member.
   template <class T>
   void describe(const T& message) {
     const_cast<T&>(message).describe(*this);

@@ -1,7 +1,7 @@
 #pragma once
-// Link: what a host has measured of the network to another server, and how much a leader may send
-// over it (README.md, "Timeouts" and "Narrow links"). A plain value; times are whole ticks.
-// No rule of safety depends on a link.
+// Link: a host's measurements of the network to another server, and how much a leader may send over
+// it (README.md, "Timeouts" and "Narrow links"). A plain value; times are whole ticks. No rule of
+// safety depends on a link.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace dogfs::raft {
 
 struct Link {
   uint64_t distance = 0;    // the shortest round trip
-  uint64_t round_trip = 0;  // lately, with the time in queues
+  uint64_t round_trip = 0;  // the recent round trip, including queueing
   size_t append_bytes = SIZE_MAX;
   size_t bytes_in_flight = SIZE_MAX;
 

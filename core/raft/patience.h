@@ -1,7 +1,7 @@
 #pragma once
 // Patience: how many ticks a member waits for another (README.md, "Timeouts"). The wait follows the
-// round trip, doubles after each term that ended soon, and decays while a term lasts.
-// Owned by the Core. Pure.
+// round trip, doubles after each term that ended early, and decays while a term lasts. Owned by the
+// Core. Pure.
 
 #include <cstdint>
 
@@ -13,7 +13,7 @@ class Patience {
 
   struct RoundTrip {
     uint64_t likely = 0;
-    uint64_t longest = 0;  // that any measurement supports; it bounds the doubling
+    uint64_t longest = 0;  // the upper bound of all measurements; it limits the doubling
   };
   uint64_t ticks(RoundTrip round_trip) const;
 

@@ -1,7 +1,7 @@
 #pragma once
-// Balance: where a shard of a block that lacks nothing would lie better: in a zone with fewer
-// shards of the block, or on a server with more room. It counts what it proposes, so that one look
-// at all blocks does not fill the emptiest server over the others. Pure.
+// Balance: proposes moves for shards of healthy blocks: to a zone with fewer shards of the block,
+// or to a server with more free space. It accounts for its own proposals, so that one scan of all
+// blocks does not overfill the emptiest server. Pure.
 
 #include <cstdint>
 #include <map>
@@ -22,15 +22,15 @@ struct Space {
 
 class Balance {
  public:
-  // `space`: of the chunk servers, as far as it is known. One server may be so many percent of its
-  // capacity fuller than another; 0: by as much as it likes.
+  // `space` has the known usage of the chunk servers. `apart_percent` is the tolerated difference
+  // in fill level between two servers; 0 tolerates any difference.
   Balance(const placement::ClusterMap& map, const std::map<NodeId, Space>& space,
           uint32_t apart_percent);
 
   // The move that helps most. Only for a sealed block without logs that has all shards, and on live
   // servers.
   std::optional<Target> move_for(const metadata::BlockRow& row);
-  // Some server is so much fuller than another that shards may move.
+  // Whether some server is so much fuller than another that shards may move.
   bool is_uneven() const;
   // A digest that changes when the servers' use has changed enough to allow other moves.
   uint64_t signs() const;
@@ -40,7 +40,7 @@ class Balance {
     NodeId id;
     size_t zone = 0;
     Space space;
-    uint64_t permille = 0;  // that is used
+    uint64_t permille = 0;  // the server's fill level
     bool slow = false;
   };
   void sort();
@@ -53,14 +53,14 @@ class Balance {
   void move(Server& from, Server& to, uint64_t bytes);
 
   const uint64_t apart_permille_;
-  std::vector<Server> servers_;    // that are live, by id
-  std::vector<size_t> emptiest_;   // their indexes, by what is used of each
-  std::vector<Server*> holders_;   // of the block that is looked at, by shard
-  std::vector<uint32_t> fullest_;  // its shards, by what is used of their servers
-  std::vector<uint32_t> in_zone_;  // of its shards, by zone
+  std::vector<Server> servers_;    // the live servers, sorted by id
+  std::vector<size_t> emptiest_;   // indexes into servers_, emptiest first
+  std::vector<Server*> holders_;   // the servers of the current block, by shard index
+  std::vector<uint32_t> fullest_;  // the current block's shards, fullest server first
+  std::vector<uint32_t> in_zone_;  // the current block's number of shards in each zone
 };
 
-// Whether the row still allows what was proposed for an earlier one.
+// Whether a move that was proposed for an earlier state of the block's row is still valid.
 bool can_move(const metadata::BlockRow& row, const Target& to, const placement::ClusterMap& map);
 
 }  // namespace dogfs::repair

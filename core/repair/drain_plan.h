@@ -1,8 +1,8 @@
 #pragma once
-// DrainPlan: whether the shards of some chunk servers would find places elsewhere. It plays the
-// drain through on a copy of the cluster map, with the functions that repair itself uses (need.h),
-// and charges each target with the shards that it gets. Work that repair has to do anyway competes
-// for the same room. The caller adds the row of every block. Pure.
+// DrainPlan: whether the shards of some chunk servers would find places elsewhere. It simulates the
+// drain on a copy of the cluster map, with the functions that repair itself uses (need.h), and
+// charges each target with the shards that it gets. Work that repair has to do anyway competes for
+// the same free space. The caller adds the row of every block. Pure.
 
 #include <cstdint>
 #include <set>

@@ -1,7 +1,7 @@
 #pragma once
-// Findings: the blocks that are in trouble or should move, by the kind of their trouble. The entry
-// of one block is replaced when that block is looked at again, so the sums need no pass over all
-// blocks. A sound block takes no memory. Pure.
+// Findings: the blocks that are degraded or should move, by kind of fault. The entry of one block
+// is replaced when that block is checked again, so the sums need no pass over all blocks. An intact
+// block takes no memory. Pure.
 
 #include <map>
 
@@ -26,13 +26,13 @@ struct Findings {
   void unqueue(BlockId block);
 
   metadata::BlockSet all;
-  // These count for the members of proto::RepairReport with the same names.
+  // The sizes of these sets give the members of proto::RepairReport with the same names.
   metadata::BlockSet blocks, damaged, lost, unreadable, moving, exposed, failing, without_place,
       without_room;
   BlocksBy<int> by_margin;  // readable blocks that lack a shard
   BlocksBy<NodeId> on_dead_server;
   BlocksBy<int> queue;              // by rank, then by age
-  std::map<BlockId, Target> moves;  // of queued blocks that lack nothing
+  std::map<BlockId, Target> moves;  // the targets of queued healthy blocks
 };
 
 }  // namespace dogfs::repair

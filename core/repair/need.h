@@ -1,6 +1,6 @@
 #pragma once
-// Need: what a block lacks, by its row and the cluster map, and which servers may get it. Pure
-// functions: the same row and map give the same answer everywhere.
+// Need: the shards that a block lacks, by its row and the cluster map, and which servers may
+// receive them. Pure functions: the same row and map give the same answer everywhere.
 
 #include <cstdint>
 #include <optional>
@@ -16,39 +16,39 @@
 namespace dogfs::repair {
 
 struct Need {
-  // Further losses that the block survives, shards on silent servers not counted; below 0 it can't
-  // be read, or only when those are back.
+  // How many further losses the block survives, not counting shards on unresponsive servers. Below
+  // 0, the block is unreadable, at least until those servers return.
   int margin = 0;
-  bool lost = false;              // not even then
-  bool lacks = false;             // some shard is missing, or on a silent server
-  bool waits = false;             // for silent servers, which may come back with what they have
-  std::vector<uint32_t> rebuild;  // shards that are missing, and can be had from others
-  std::vector<uint32_t> move;     // on servers that are being emptied
-  // Of a block with too few whole shards: damaged ones on live servers. If their damage lies at
-  // different places, they can be rebuilt from each other. Only reading them tells.
+  bool lost = false;   // unreadable even if the unresponsive servers return
+  bool lacks = false;  // some shard is missing, or on an unresponsive server
+  bool waits = false;  // repair waits for unresponsive servers, which may return with their shards
+  std::vector<uint32_t> rebuild;  // missing shards that can be rebuilt from the other shards
+  std::vector<uint32_t> move;     // shards on draining servers
+  // For a block with too few intact shards: the damaged shards on live servers. If their damage is
+  // at different offsets, they can be rebuilt from each other. Only reading them can tell.
   std::vector<uint32_t> salvage = {};
   // A shard is missing, and the next loss would make the block unreadable.
   bool urgent() const { return margin == 0 && !rebuild.empty(); }
   bool any() const { return !rebuild.empty() || !move.empty(); }
 };
 
-// What the states in the cluster map do not say.
+// Facts on unresponsive servers that the states in the cluster map cannot express.
 struct Silence {
   std::set<NodeId> awaited;       // dead, and still given time to come back
-  std::set<NodeId> dead;          // though their state is that they are being emptied
-  std::set<NodeId> suspect = {};  // likewise
+  std::set<NodeId> dead;          // dead, though the cluster map shows them as draining
+  std::set<NodeId> suspect = {};  // suspect, though the cluster map shows them as draining
 };
 
-// As the map has it, but for a server that fell silent while it was emptied.
+// The server's state in the cluster map, corrected for a draining server that is unresponsive.
 placement::NodeState state_of(const placement::ClusterMap& map, NodeId node,
                               const Silence& silence = {});
 
 // Blocks that are being written, and garbage, need nothing. An append log gets its margin and no
-// work: it is mended by being sealed and converted.
+// work: it is repaired by being sealed and converted.
 Need need_of(const metadata::BlockRow& row, const placement::ClusterMap& map,
              const Silence& silence = {});
 
-// An append log that was opened on fewer servers than its file's policy calls for.
+// Whether an append log was opened on fewer servers than its file's policy calls for.
 bool is_narrow(const metadata::BlockRow& row);
 
 // A failure domain whose loss would make the block unreadable, were all its shards there. A block
@@ -56,7 +56,7 @@ bool is_narrow(const metadata::BlockRow& row);
 std::optional<size_t> exposed_to(const metadata::BlockRow& row,
                                  const placement::FailureDomains& domains);
 
-// Of one shard, or of one copy of a sealed log.
+// The size of one shard, or of one replica of a sealed log.
 uint64_t shard_bytes(const metadata::BlockRow& row);
 
 // Servers that the row names for a shard or a log, whether they have it or not.
@@ -68,15 +68,15 @@ struct Target {
   bool operator==(const Target&) const = default;
 };
 
-// Where the shards of `need` go, as far as there are servers with room for them: those to be
-// rebuilt, or when there are none, those to be moved. `attempt` counts from 0; later ones choose
-// anew. `planned`: bytes that are on their way to servers.
+// Chooses servers with free space for the shards to rebuild, or if there are none, for the shards
+// to move. It may find too few. `attempt` counts from 0, and each attempt chooses anew. `planned`
+// has the bytes already assigned to servers.
 std::vector<Target> targets_for(const metadata::BlockRow& row, const Need& need,
                                 const placement::ClusterMap& map,
                                 const placement::Strategy& strategy, BlockId block,
                                 uint32_t attempt, const placement::Planned* planned = nullptr);
 
-// Why targets_for() gave too few: some live server has no sound shard of the block, so it is full.
+// Whether targets_for() fell short for lack of space: some live server holds no intact shard.
 bool lacks_only_room(const metadata::BlockRow& row, const placement::ClusterMap& map);
 
 }  // namespace dogfs::repair

@@ -1,6 +1,6 @@
 #pragma once
-// The rows of all blocks, some thousand at a time, so that whoever looks at all of them can pause
-// in between and serve others. Pure; between two pages the rows may change.
+// Scans the rows of all blocks in pages of a few thousand, so that the caller can yield between
+// pages. Pure; rows may change between two pages.
 
 #include <functional>
 
@@ -13,14 +13,13 @@ namespace dogfs::repair {
 
 using VisitBlock = std::function<void(BlockId block, const metadata::BlockRow& row)>;
 
-// Visits blocks behind `after`, in the order of their ids. Gives the last id that it came to, for
-// the next page; 0: there are no more up to `last`. Each call makes progress, even without a
-// budget.
+// Visits blocks after `after`, in the order of their ids. Returns the last id visited, for the next
+// page; 0: there are no more up to `last`. Each call makes progress, even without a budget.
 BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
                      const metadata::RowBudget& budget, const VisitBlock& visit,
                      BlockId last = BlockId(UINT64_MAX));
 
-// Whether this is the open block of a pack, and no file has bytes in it: its loss is none.
+// Whether this is the open block of a pack, and no file has bytes in it: losing it is harmless.
 bool is_unused_pack(const metadata::StateMachine& state, BlockId block,
                     const metadata::BlockRow& row);
 

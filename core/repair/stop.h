@@ -1,6 +1,6 @@
 #pragma once
-// StopEffect: what it would mean for the blocks if some chunk servers stopped, or left for good.
-// One who asks adds the row of every block. Pure.
+// StopEffect: the effect on the blocks if some chunk servers stopped, or left for good. The caller
+// adds the row of every block. Pure.
 
 #include <cstdint>
 #include <map>
@@ -24,28 +24,28 @@ class StopEffect {
   StopEffect(const placement::ClusterMap& map, const std::set<NodeId>& servers, Silence silence);
   void add(const metadata::BlockRow& row);
 
-  // What each of them has.
+  // The shards and bytes on each of the servers to stop.
   const std::map<NodeId, Use>& use() const { return use_; }
-  // Blocks of which too few shards would be left to read them, and some lie on these servers.
+  // The number of blocks on these servers that would have too few shards left to be read.
   uint64_t unreadable() const { return unreadable_; }
-  // Blocks that the next loss would make unreadable, and now would not.
+  // The number of blocks that would lose their last redundancy.
   uint64_t at_risk() const { return at_risk_; }
   // Blocks with more shards than the other servers can take, one each.
   uint64_t without_place() const { return without_place_; }
-  // Blocks that cannot be moved now, for too few of their shards are left.
+  // Blocks that cannot be moved now, because too few of their shards are left.
   uint64_t stuck() const { return stuck_; }
   // Blocks that could never be read again if the servers were lost for good, and are not lost now.
   uint64_t lost() const { return lost_; }
   // Chunk servers that would be left for new shards.
   uint32_t live() const { return live_; }
-  // Of those, the servers that are not full.
+  // The number of remaining chunk servers that are not full.
   uint32_t with_room() const { return placement::servers_with_room(then_); }
 
  private:
   const Silence silence_;
   const placement::ClusterMap now_;
   placement::ClusterMap then_;
-  placement::ClusterMap without_;  // they are gone
+  placement::ClusterMap without_;  // the cluster map with the servers gone for good
   std::map<NodeId, Use> use_;
   uint32_t live_ = 0;
   uint64_t unreadable_ = 0;

@@ -1,7 +1,8 @@
 #pragma once
-// CallerCheck: who calls over one connection, and whether a request may be served. It asks the
-// node's Trust again whenever that has changed, so a revocation holds for open connections, too.
-// Belongs to a Session, which also makes a check for the caller of each relayed request.
+// CallerCheck: identifies the caller on one connection, and decides whether a request may be
+// served. It asks the node's Trust again whenever that has changed, so a revocation holds for open
+// connections, too. Belongs to a Session, which also makes a check for the caller of each relayed
+// request.
 
 #include "core/env/env.h"
 #include "core/rpc/handshake.h"
@@ -10,19 +11,19 @@ namespace dogfs::rpc {
 
 class CallerCheck {
  public:
-  // All outlive it; `peer` gets the principal. `proof`: null without TLS.
+  // The arguments must outlive the check. `peer` gets the principal. `proof` is null without TLS.
   CallerCheck(Env& env, const TlsProof* proof, const Greeting& greeting, Peer& peer)
       : env_(env), proof_(proof), greeting_(greeting), peer_(peer) {}
 
-  // After the handshake.
+  // Identifies the caller. Call it after the handshake.
   void identify();
   // A client whose key is not known hangs up without a request, so the handshake is audited.
   void audit_login();
-  // kDenied; kUnavailable for a caller that is about to come back with a better proof.
+  // Fails with kDenied, or with kUnavailable if the caller is about to reconnect with its key.
   Result<void> admit(Method method);
-  // True once: the caller has a key, and is to be asked to use it.
+  // Returns true once if the caller has a key and should be asked to reconnect with it.
   bool take_upgrade();
-  // A stranger counts at a chunk server once a capability was taken.
+  // At a chunk server, an unknown key counts as authenticated once a capability was accepted.
   bool is_proven(bool was_served) const;
 
  private:

@@ -13,7 +13,7 @@ class Server;
 
 // Answers Method::kEcho.
 void serve_echo(Server& server);
-// The bulk of an echo. If it is dropped, so is all that follows it on its connection.
+// The large payload of an echo. If the path drops it, all later bytes on the connection are stuck.
 Buffer echo_padding();
 
 struct Knock {

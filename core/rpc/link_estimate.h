@@ -1,6 +1,7 @@
 #pragma once
-// LinkEstimate: what a Client has measured of the network between it and one server. Time limits,
-// windows, batches, hedges and the election timeout all derive from it. A zero is not measured yet.
+// LinkEstimate: a Client's measurements of the network between it and one server. Time limits,
+// windows, batches, hedges and the election timeout all derive from it. Zero means not measured
+// yet.
 
 #include <cstdint>
 
@@ -9,16 +10,16 @@
 namespace dogfs::rpc {
 
 struct LinkEstimate {
-  // Of the last few pings, with the time that they spent in queues. One slow ping does not count.
+  // The round trip of the last few pings, including queueing. A single slow ping is ignored.
   Duration round_trip{};
-  // The shortest of about the last minute: the distance alone.
+  // The shortest round trip of about the last minute, which excludes queueing.
   Duration round_trip_min{};
   // Bytes a second while long frames were crossing this connection, as their receiver measured.
   uint64_t send_rate = 0;
   uint64_t receive_rate = 0;
   Instant heard = Instant::min();      // when a byte last came from the server
   Instant delivered = Instant::min();  // when the server last reported that bytes keep arriving
-  uint64_t received_bytes = 0;         // since the first connection, of unfinished frames too
+  uint64_t received_bytes = 0;         // total since the first connection, including partial frames
   Instant congested = Instant::min();  // when replies last kept the connection busy for a while
   Instant connected = Instant::min();  // when the last handshake ended
   bool local = false;                  // the server is on this machine

@@ -9,13 +9,13 @@
 
 namespace dogfs::rpc {
 
-// A request that has waited so long in a server's queue is refused.
+// A request that has waited this long in a server's queue is refused.
 inline constexpr Duration kQueueTimeMax = 200ms;
 
 Error overload_refusal();
-// Also for an error that quotes the refusal.
+// Also true for an error whose message quotes the overload refusal.
 bool is_overload(const Error& error);
-// After so many refusals of one request, from 1: doubles from 50 ms to a second, with jitter.
+// The delay after `refusals` refusals (from 1) of a request: doubles from 50 ms to 1 s, jittered.
 Duration overload_backoff(Random& random, int refusals);
 
 }  // namespace dogfs::rpc

@@ -1,5 +1,5 @@
 #pragma once
-// OwnLink: what all connections of one Client have seen together. It tells a full link of this
+// OwnLink: the combined measurements of all connections of one Client. It tells a full link of this
 // machine from a slow server. Owned by the Client, and written by its channels; one thread.
 
 #include "core/base/time.h"
@@ -20,7 +20,7 @@ struct OwnLink {
   // When frames last kept some connection busy, in either direction. This machine's own link may
   // be full then, and delay all other connections.
   Instant congested = Instant::min();
-  uint64_t rate = 0;      // of that connection
+  uint64_t rate = 0;      // the rate of the connection that was congested last
   Duration round_trip{};  // of the connection that was measured last; a guess for new connections
   Event probed;           // notified when an attempt to connect has its first answer, or has ended
 };

@@ -25,7 +25,7 @@ class PendingCall {
   PendingCall(const PendingCall&) = delete;
   PendingCall& operator=(const PendingCall&) = delete;
 
-  // As of Client::call(); absent while the call is under way.
+  // The result as from Client::call(); absent while the call is in flight.
   std::optional<Result<Reply>>& outcome() { return outcome_; }
   // The outcome is an error because stored bytes failed their checksum. Only the server can tell
   // whether they are damaged.
@@ -33,12 +33,12 @@ class PendingCall {
   // When the call began, or last made progress: its connection took a step, or bytes moved that
   // belong to the call or are ahead of it.
   Instant moved() const;
-  // The same without the beginning: Instant::min() until the call has made progress.
+  // Like moved(), but Instant::min() until the call has made progress.
   Instant progressed() const;
   // How much younger the youngest answered call of this connection is. Replies leave in the order
   // in which they are ready, so this much of the delay is the server's, and not the network's.
   Duration overtaken_by() const;
-  // When the call will have been silent for its limit. Progress postpones it, so ask again then.
+  // When the call times out unless it makes progress. Progress postpones this, so check again then.
   Instant due() const;
   // The error of a call without an outcome whose caller waits no longer, after `waited`.
   Error give_up(Duration waited);
@@ -55,12 +55,12 @@ class PendingCall {
   const Method method_;
   const Instant begun_;
   const Duration limit_;
-  Instant progress_ = Instant::min();  // that concerns this call alone
+  Instant progress_ = Instant::min();  // the last progress of this call's own bytes
   Ended ended_;
   Outbox::Ticket ticket_ = 0;
   bool withdrawn_ = false;
   bool mismatched_ = false;
-  uint64_t cost_ = 0;  // of the reply, held until the call is destroyed
+  uint64_t cost_ = 0;  // the reply's flow-control credit, held until the call is destroyed
   std::optional<Result<Reply>> outcome_;
 };
 

@@ -1,8 +1,8 @@
 #pragma once
 // The messages of a relayed call (README.md). A caller sends Method::kRelay to a metadata server,
 // which sends Method::kRelayed to the target. In both, the message is that of the request itself,
-// and the bulk bytes are one of the values below. Pure functions; bytes that come in may be from
-// anybody, and wrong bytes are kInvalid.
+// and the bulk bytes are one of the values below. Pure functions; input is untrusted, and malformed
+// bytes give kInvalid.
 
 #include <optional>
 
@@ -34,9 +34,9 @@ struct Voucher {
 Buffer encode_voucher(const Voucher& voucher);
 Result<Voucher> decode_voucher(const Buffer& bytes);
 
-// The target's error travels as a reply, so that the caller can tell it from a failure of the way.
+// The target's error travels as a reply, so that the caller can tell it from a relay failure.
 Reply wrap_outcome(Result<Reply> outcome);
-// The inner result is the target's. The outer error is of the way: kUnknown; or kUnavailable or
+// The inner result is the target's. The outer error is the relay's: kUnknown; or kUnavailable or
 // kTooLarge, and then the request was surely not executed.
 Result<Result<Reply>> unwrap_outcome(Result<Reply> relayed);
 

@@ -7,7 +7,8 @@
 // order, and one that has waited for too long is refused before its handler has seen it. One-way
 // messages and the requests of other servers never wait here.
 //
-// Owned by the Server; one thread. A calm server pays a counter, and one turn for each slice.
+// Owned by the Server; one thread. A lightly loaded server pays a counter, and one turn for each
+// slice.
 
 #include <cstdint>
 #include <deque>
@@ -33,9 +34,9 @@ class RequestQueue {
   // If `refused` is given, each refusal is also counted there.
   RequestQueue(Env& env, uint64_t* refused) : env_(env), also_refused_(refused), due_(env) {}
 
-  // For ever: begins and refuses the requests that wait.
+  // Loops forever, starting or refusing the queued requests.
   Task<> run();
-  // Whether a request may begin now. If so, it takes a place of the slice.
+  // Whether a request may begin now. If so, it counts against this turn's slice of requests.
   bool lets_pass(Urgency urgency);
   // Later the session is told to begin the call or to refuse it, unless the session is gone.
   void add(std::shared_ptr<Session*> session, uint64_t call, Urgency urgency);
@@ -44,7 +45,7 @@ class RequestQueue {
   void note_refusal();
   size_t size() const { return waiting_.size(); }
   uint64_t refused() const { return refused_; }
-  // It has refused a request within the last seconds.
+  // Whether the server has refused a request within the last seconds.
   bool is_overloaded() const { return env_.now() < overloaded_until_; }
 
  private:
@@ -61,7 +62,7 @@ class RequestQueue {
   Event due_;  // the slice is used up
   std::deque<Waiting> waiting_;
   size_t slice_ = 32;
-  size_t left_ = slice_;  // of the slice
+  size_t left_ = slice_;  // requests that may still begin in the current slice
   uint64_t refused_ = 0;
   Instant overloaded_until_ = Instant::min();
 };

@@ -21,12 +21,12 @@ enum class Permission : uint8_t { kRead, kWrite, kReadAcp, kWriteAcp, kFullContr
 // Grantees beside the ids of users: the groups AllUsers and AuthenticatedUsers.
 inline constexpr std::string_view kEverybody = "*";
 inline constexpr std::string_view kEveryUser = "+";
-inline constexpr size_t kGrantsMax = 100;  // as S3 has it
+inline constexpr size_t kGrantsMax = 100;  // the same limit as in S3
 
 struct Grant {
   std::string grantee;
   Permission permission = Permission::kRead;
-  bool by_mail = false;  // the grantee is still an address, and has to be looked up
+  bool by_mail = false;  // the grantee is still an email address, and has to be looked up
   bool operator==(const Grant&) const = default;
 };
 
@@ -34,19 +34,19 @@ struct Acl {
   std::string owner;
   std::vector<Grant> grants;
 
-  // `id`: of the caller; empty: anonymous. `public_too`: grants to groups count.
+  // `id` is the caller's, or empty if anonymous. With `public_too`, grants to groups count.
   bool allows(std::string_view id, Permission permission, bool public_too) const;
-  // It grants something to a group.
+  // Whether the ACL grants any permission to a group.
   bool is_public() const;
   bool operator==(const Acl&) const = default;
 };
 
-// Everything for the owner, nothing for others.
+// An ACL that grants full control to the owner, and nothing to others.
 Acl private_acl(const std::string& owner);
 inline constexpr std::string_view kOwnerFullControl = "bucket-owner-full-control";
-// The canned ACL grants nothing to anybody but the owners of the object and the bucket.
+// Whether the canned ACL grants access only to the owners of the object and the bucket.
 bool is_owners_only_acl(std::string_view name);
-// "private", "public-read" ... kInvalidArgument: there is none of that name.
+// Builds a canned ACL such as "private" or "public-read". kInvalidArgument for an unknown name.
 Result<Acl> canned_acl(std::string_view name, const std::string& owner,
                        const std::string& bucket_owner);
 // The ACL that the headers x-amz-acl and x-amz-grant-* ask for; "private" when there are none.
@@ -54,7 +54,7 @@ Result<Acl> read_acl_headers(const http::Headers& headers, const std::string& ow
                              const std::string& bucket_owner);
 bool is_acl_header(const http::Header& header);
 bool has_acl_headers(const http::Headers& headers);
-// An AccessControlPolicy.
+// Parses an AccessControlPolicy document.
 Result<Acl> read_acl(std::string_view xml);
 XmlWriter acl_document(const Acl& acl);
 

@@ -1,7 +1,7 @@
 #pragma once
-// ChunkedBody: takes apart the bodies that S3 clients send in chunks of their own kind
-// (aws-chunked), signed one by one or not, with checksums behind the last one. Fed with what comes;
-// gives the bytes of the object without copying them. Owned by the request; pure.
+// ChunkedBody: an incremental decoder for aws-chunked request bodies, with optional chunk
+// signatures and trailing checksums. It yields the bytes of the object without copying them. Owned
+// by the request; pure.
 //
 //   10000;chunk-signature=ad80c730...\r\n<65536 bytes>\r\n
 //   0;chunk-signature=b6c6ea8a...\r\n
@@ -9,8 +9,8 @@
 //   x-amz-trailer-signature:d81f82fc...\r\n
 //   \r\n
 //
-// Clients differ behind the last chunk: lines end with or without a carriage return, and empty
-// lines stand before, between and behind the trailers, or nowhere.
+// Clients differ after the last chunk: lines end with or without a carriage return, and empty lines
+// come before, between and after the trailers, or nowhere.
 
 #include <cstdint>
 #include <memory>
@@ -26,22 +26,22 @@
 
 namespace dogfs::s3 {
 
-// What the signatures of chunks go on from.
+// The state from which the signature of the next chunk is computed.
 struct ChunkSigning {
   std::string key;     // the signing key
-  std::string time;    // as of Authorization
-  std::string scope;   // its text
+  std::string time;    // the same as Authorization::time
+  std::string scope;   // the credential scope, as text
   std::string before;  // the signature of the request, later that of the chunk before
 };
 
 class ChunkedBody {
  public:
-  // Without `signing` nothing is checked.
+  // Without `signing` no signature is checked.
   explicit ChunkedBody(std::optional<ChunkSigning> signing) : signing_(std::move(signing)) {}
 
-  // Adds the object's bytes among these to `out`.
+  // Decodes the next bytes of the body, and appends the object's bytes to `out`.
   Result<> add(const Buffer& bytes, std::vector<Buffer>& out);
-  // The body may end here: all of it came, and was right.
+  // Whether the body so far is complete and valid, so that it may end here.
   bool ended() const { return state_ == State::kEnded; }
   const http::Headers& trailers() const { return trailers_; }
 
@@ -56,10 +56,10 @@ class ChunkedBody {
   std::optional<ChunkSigning> signing_;
   State state_ = State::kSize;
   std::string line_;
-  uint64_t left_ = 0;      // bytes of the chunk; behind the last chunk, lines that may follow
-  std::string signature_;  // that the chunk claims
+  uint64_t left_ = 0;  // bytes left in the chunk; after the last chunk, trailer lines still allowed
+  std::string signature_;  // the signature sent with the current chunk
   std::unique_ptr<Digest> sum_;
-  std::string trailer_text_;  // that is signed
+  std::string trailer_text_;  // the trailers, in the form that is signed
   http::Headers trailers_;
 };
 

@@ -16,14 +16,14 @@ namespace dogfs::s3 {
 
 struct CorsRule {
   std::string id;
-  std::vector<std::string> origins;  // "https://*.example.org": one star at most, as below
+  std::vector<std::string> origins;  // "https://*.example.org"; at most one wildcard each
   std::vector<std::string> methods;
-  std::vector<std::string> headers;  // that a request may have
+  std::vector<std::string> headers;  // allowed request headers; at most one wildcard each
   std::vector<std::string> exposed;  // headers of answers that a page may read
-  std::optional<uint64_t> max_age;   // seconds that a browser remembers this
+  std::optional<uint64_t> max_age;   // seconds for which a browser may cache the preflight
 };
 
-// The configuration of a bucket as clients send it, and back.
+// Parse and write the XML of a bucket's CORS configuration.
 Result<std::vector<CorsRule>> read_cors(std::string_view text);
 std::string write_cors(const std::vector<CorsRule>& rules);
 
@@ -31,11 +31,11 @@ std::string write_cors(const std::vector<CorsRule>& rules);
 struct CorsRequest {
   std::string_view origin;
   std::string_view method;
-  std::string_view headers;  // that a preflight asks for, with commas between
+  std::string_view headers;  // the comma-separated headers that a preflight asks for
 };
-// The first rule that allows it, or null.
+// The first rule that allows the request, or null.
 const CorsRule* find_rule(const std::vector<CorsRule>& rules, const CorsRequest& request);
-// What the browser is told then.
+// The CORS response headers for a request that `rule` allows.
 http::Headers cors_headers(const CorsRule& rule, const CorsRequest& request);
 
 }  // namespace dogfs::s3

@@ -1,7 +1,6 @@
 #pragma once
-// What S3 answers when it refuses: a code that clients act on, the status of HTTP that belongs to
-// it, and a text for a person. The codes are those of the API reference of Amazon S3, "Error
-// responses".
+// An S3 error response: a code that clients act on, the status of HTTP that belongs to it, and a
+// text for a person. The codes are those of the API reference of Amazon S3, "Error responses".
 
 #include <expected>
 #include <string>

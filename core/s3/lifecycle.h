@@ -13,7 +13,7 @@ namespace dogfs::s3 {
 
 inline constexpr int64_t kDaySeconds = 86'400;
 
-// What rules choose objects by.
+// The properties of an object that lifecycle rules filter by.
 struct LifecycleObject {
   std::string_view key;
   uint64_t size = 0;
@@ -38,24 +38,24 @@ struct LifecycleRule {
 };
 
 struct Expiry {
-  int64_t at = INT64_MAX;  // never
+  int64_t at = INT64_MAX;  // INT64_MAX: never
   std::string rule;
 };
 
 struct Lifecycle {
-  std::vector<LifecycleRule> rules;  // those that are enabled
-  std::string document;              // all of them, each with an id
-  int64_t day = kDaySeconds;         // shorter to try rules out
+  std::vector<LifecycleRule> rules;  // the enabled rules
+  std::string document;              // the XML of all rules, each with an id
+  int64_t day = kDaySeconds;         // the length of a day; shortened to try rules out
 
   Expiry of_current(const LifecycleObject& object, int64_t modified) const;
-  // `newer`: noncurrent versions of the same key that came after it.
+  // The expiry of a noncurrent version. `newer` counts the key's later noncurrent versions.
   Expiry of_former(const LifecycleObject& object, int64_t replaced, size_t newer) const;
-  // Of a delete marker with no version behind it.
+  // The expiry of a delete marker that is the only version of its key.
   Expiry of_lone_marker(std::string_view key, int64_t made) const;
   Expiry of_upload(std::string_view key, int64_t begun) const;
 };
 
-// Refuses all of it for any element that is not understood: it might be meant to spare objects.
+// Refuses the whole document for any unknown element, which might be meant to protect objects.
 Result<Lifecycle> read_lifecycle(std::string_view text);
 // For a document that is about to be stored: also refuses the rules that S3 refuses as pointless.
 Result<Lifecycle> read_new_lifecycle(std::string_view text);

@@ -1,5 +1,5 @@
 #pragma once
-// Object lock as S3 speaks of it: the documents and headers that ask for retentions and legal
+// Object lock in the S3 protocol: the documents and headers that ask for retentions and legal
 // holds. What a lock does is decided by the metadata (core/namespace/rules/objects/locks.h). Pure
 // functions; times are seconds since 1970.
 
@@ -14,7 +14,7 @@ namespace dogfs::s3 {
 struct LockConfiguration {
   metadata::RetentionMode mode = metadata::RetentionMode::kNone;
   int64_t period = 0;
-  bool in_years = false;  // else in days
+  bool in_years = false;  // false: `period` counts days
 
   XmlWriter document() const;
 };

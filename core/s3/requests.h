@@ -1,5 +1,5 @@
 #pragma once
-// The XML that clients of S3 send, read by pugixml. What is not understood is refused, not guessed.
+// The XML that clients of S3 send, read by pugixml. Unknown content is refused, not guessed at.
 // Pure functions.
 
 #include <cstdint>
@@ -15,12 +15,12 @@ namespace dogfs::s3 {
 
 // The longest body: 10,000 parts with SHA-512 fit.
 inline constexpr size_t kXmlBytesMax = 4 << 20;
-// Of tags and attributes in a body. It bounds the memory of the parser.
+// The limit on tags and attributes in a body. It bounds the memory of the parser.
 inline constexpr size_t kXmlMarksMax = 160'000;
 
 struct CompletedPart {
   uint32_t number = 0;
-  std::string tag;                                            // without its quotes
+  std::string tag;                                            // the part's ETag, without quotes
   std::optional<std::pair<Algorithm, std::string>> checksum;  // in base64
 };
 Result<std::vector<CompletedPart>> read_completion(std::string_view xml);
@@ -28,13 +28,13 @@ Result<std::vector<CompletedPart>> read_completion(std::string_view xml);
 struct DeletedKey {
   std::string key;
   std::string version;
-  std::optional<std::string> tag;        // that it must have
-  std::optional<int64_t> size = {};      // likewise
-  std::optional<int64_t> modified = {};  // likewise, in seconds since 1970
+  std::optional<std::string> tag;        // a precondition: the object's ETag
+  std::optional<int64_t> size = {};      // a precondition: the object's size
+  std::optional<int64_t> modified = {};  // a precondition, in seconds since 1970
 };
 struct Deletion {
   std::vector<DeletedKey> keys;
-  bool quiet = false;  // only what failed is told
+  bool quiet = false;  // report only the keys that failed
 };
 Result<Deletion> read_deletion(std::string_view xml);
 
@@ -43,9 +43,9 @@ struct Tag {
   std::string value;
   bool operator==(const Tag&) const = default;
 };
-// At most `most` of them, none twice.
+// Parses a Tagging document with at most `most` tags and no duplicate names.
 Result<std::vector<Tag>> read_tags(std::string_view xml, size_t most);
-// The same as a query, "a=1&b=2", in the header x-amz-tagging.
+// Like read_tags(), for the header x-amz-tagging, which has the form "a=1&b=2".
 Result<std::vector<Tag>> read_tag_header(std::string_view text, size_t most);
 
 struct BucketConfiguration {

@@ -13,9 +13,9 @@ struct AuthorizationV2 {
   std::optional<std::string> expires;  // of a presigned URL
 };
 
-// Nothing when the request has no signature of this version.
+// Returns nothing if the request has no signature of this version.
 Result<std::optional<AuthorizationV2>> read_authorization_v2(const SignedRequest& request);
-// `host_bucket`: that the host names, if it does.
+// `host_bucket` is the bucket that the Host header names, if any.
 Result<> verify_v2(const SignedRequest& request, const AuthorizationV2& authorization,
                    std::string_view host_bucket, std::string_view secret, int64_t now);
 

@@ -1,6 +1,6 @@
 #pragma once
-// XmlWriter: an answer of S3. Text is escaped, whatever it is; elements are closed by their scope.
-// A plain value.
+// XmlWriter: builds the XML of an S3 response. All text is escaped; elements are closed by their
+// scope. A plain value.
 
 #include <cstdint>
 #include <string>
@@ -13,10 +13,10 @@ class XmlWriter {
  public:
   // The root element, in the namespace of S3's schema or in none.
   explicit XmlWriter(std::string_view root, bool of_s3 = true);
-  // For another service.
+  // Begins a document in the XML namespace of a service other than S3.
   static XmlWriter in_namespace(std::string_view root, std::string_view name);
 
-  // An element around all that is written while this lives.
+  // Keeps an element open, and closes it when destroyed.
   class Scope {
    public:
     explicit Scope(XmlWriter& writer) : writer_(writer) {}
@@ -33,10 +33,10 @@ class XmlWriter {
   XmlWriter& flag(std::string_view name, bool value) {
     return text(name, value ? "true" : "false");
   }
-  // With attributes, which must be right as they are: an ACL's grantee has some.
+  // Opens an element with attributes, such as an ACL's grantee. `attributes` are not escaped.
   [[nodiscard]] Scope in(std::string_view name, std::string_view attributes);
 
-  // Text of the element that is open.
+  // Writes text into the element that is open.
   XmlWriter&& content(std::string_view value) &&;
 
   // Ends the root; the writer is used up.
@@ -49,7 +49,7 @@ class XmlWriter {
   std::vector<std::string> open_;
 };
 
-// Bytes that are no UTF-8 become U+FFFD.
+// Escapes text for XML. Invalid UTF-8 becomes U+FFFD.
 std::string xml_escaped(std::string_view text);
 // The text with U+FFFD in place of all that XML 1.0 cannot carry, control characters included.
 std::string xml_text(std::string_view text);

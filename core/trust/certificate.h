@@ -14,7 +14,7 @@
 
 namespace dogfs::trust {
 
-// In the life of a cluster: each makes every chain longer, by about 320 bytes.
+// The limit over a cluster's lifetime: each authority adds about 320 bytes to every chain.
 inline constexpr size_t kAuthoritiesMax = 64;
 
 // SHA-256 of the key's SubjectPublicKeyInfo, as `openssl pkey -pubout -outform der | sha256sum`.
@@ -22,7 +22,7 @@ using Fingerprint = crypto::Key;
 Fingerprint fingerprint_of(const crypto::Key& key);
 // "sha256:" and 64 hexadecimal digits.
 std::string fingerprint_text(const Fingerprint& fingerprint);
-// With or without "sha256:". kInvalid.
+// The prefix "sha256:" is optional. Fails with kInvalid.
 Result<Fingerprint> parse_fingerprint(std::string_view text);
 
 // The certificate of an authority, signed by the authority before it or, if it is the first, by
@@ -32,7 +32,7 @@ std::string certify_self(const crypto::Key& seed);
 // `server` has a key, and the role kMetadata or kChunk.
 std::string certify_server(const crypto::Key& issuer_seed, const Principal& server);
 
-// The key in a certificate. kInvalid.
+// Returns the public key in a certificate, or kInvalid.
 Result<crypto::Key> certified_key(std::string_view certificate);
 
 struct Certified {
@@ -40,7 +40,7 @@ struct Certified {
   crypto::Key issuer{};  // the authority that signed the server's certificate
   crypto::Key anchor{};  // the authority, among those asked for, to which the chain led
 };
-// Follows `chain`, the server's certificate first, up to one of the authorities. kDenied.
+// Follows `chain`, the server's certificate first, up to one of the authorities, or else kDenied.
 Result<Certified> verify_chain(std::span<const std::string> chain,
                                std::span<const Fingerprint> authorities);
 

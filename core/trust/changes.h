@@ -1,6 +1,6 @@
 #pragma once
-// The changes of a cluster's state of trust, as the leader decides them. Pure functions; each does
-// nothing new when it is repeated. After an error the state must be thrown away.
+// The changes of a cluster's state of trust, as the leader decides them. Pure functions; each is
+// idempotent. After an error the state must be thrown away.
 
 #include <optional>
 #include <string>
@@ -9,23 +9,23 @@
 
 namespace dogfs::trust {
 
-// Stated limits.
+// The documented limits of the trust state.
 inline constexpr size_t kTokensMax = 4096;
 inline constexpr size_t kServerKeysMax = 16384;     // revoked and replaced keys included
 inline constexpr size_t kPinnedNameBytesMax = 255;  // a longer name is cut
 inline constexpr Duration kTokenLifetimeMax = std::chrono::days(30);
 
-// The state of a cluster that has nothing but this foundation. Capability epochs go on from the
-// time of day, so that those of a lost cluster are old in the cluster that replaces it.
+// The initial trust state for these bootstrap secrets. Capability epochs start from the wall clock,
+// so that the epochs of a lost cluster are outdated in the cluster that replaces it.
 State founded(const Foundation& foundation, Mode mode, WallTime now);
-// Whether the foundation's authority is one of the state's, under the same secret.
+// Whether the state has the authority of these bootstrap secrets, under the same cluster secret.
 bool belongs_to(const Foundation& foundation, const State& state);
-// kDenied: the state's servers would refuse a certificate by the foundation's authority. That
-// authority may be newer than the state.
+// kDenied: the state's servers would refuse a certificate by the authority in these bootstrap
+// secrets. That authority may be newer than the state.
 Result<void> check_still_counts(const Foundation& foundation, const State& state);
-// Adds the foundation's authority, which the newest must have signed. kPrecondition, kTooLarge.
+// Adds the authority in `foundation`, which the newest must have signed. kPrecondition, kTooLarge.
 Result<void> add_authority(State& state, const Foundation& foundation);
-// Nothing: the secret is another, or the authority's seed is not kept.
+// Returns nothing if the secret is wrong, or if the authority's seed is not stored.
 std::optional<crypto::Key> unwrap_seed(const Authority& authority, const crypto::Key& secret);
 // Retires all authorities but the newest, and forgets their keys and all tokens.
 void retire_authorities(State& state);
@@ -33,13 +33,13 @@ void retire_authorities(State& state);
 Result<void> add_token(State& state, const crypto::Key& digest, Token token);
 
 struct Enrolment {
-  crypto::Key key{};  // that the server showed
+  crypto::Key key{};  // the public key that the server presented
   Role role = Role::kChunk;
   NodeId node;
   std::string name;
-  std::optional<crypto::Key> token{};  // its digest
+  std::optional<crypto::Key> token{};  // the digest of the server's join token
   bool token_is_late = false;
-  bool is_in_map = false;  // a server of that role, node and store
+  bool is_in_map = false;  // the cluster map has a server with this role, node and store
 };
 // Pins a new server's key, by its token or because the cluster does not require proofs. kDenied.
 Result<void> enrol(State& state, const Enrolment& asked);
@@ -48,10 +48,10 @@ bool is_due(const State& state, const ServerKey& key);
 // Pins `next` for the server that has `key`. Both are valid until `next` is confirmed. kDenied.
 Result<void> renew(State& state, const crypto::Key& key, const crypto::Key& next);
 
-// Whether this server may become the node. kDenied.
+// Fails with kDenied unless this server may register as `node`.
 Result<void> check_claim(const State& state, const Principal& server, NodeId node);
 // Makes the server's key that of the node, in place of any other. A key that has a good certificate
-// and no pin is pinned: that of a founder, or of any server after a disaster.
+// and no pin is pinned: that of a bootstrap server, or of any server after a disaster.
 Result<void> confirm(State& state, const Principal& server, NodeId node, std::string name);
 void revoke_node(State& state, NodeId node);
 

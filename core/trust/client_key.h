@@ -21,11 +21,11 @@ Result<void> check_secret(std::string_view secret);
 enum class KeyUse : uint8_t { kClient, kGateway };
 crypto::Key client_seed(std::string_view access_key, std::string_view secret, KeyUse use);
 
-// What a cluster knows of a client's key.
+// The cluster's record of a client's key.
 struct ClientKey {
   crypto::Key key{};
   Role role = Role::kUser;
-  std::string name;  // of its holder
+  std::string name;  // the name of the key's holder
   std::string endorsement;
   bool operator==(const ClientKey&) const = default;
 };

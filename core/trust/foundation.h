@@ -1,6 +1,7 @@
 #pragma once
-// Foundation: all that makes a metadata server the authority of a cluster. A command makes it and
-// writes it to the recovery file before any server hears of it. A plain value, and a secret.
+// Foundation: the bootstrap secrets that make a metadata server the authority of a cluster. A
+// command generates them and writes them to the recovery file before any server receives them. A
+// plain value, and a secret.
 
 #include <string>
 #include <vector>
@@ -10,9 +11,9 @@
 namespace dogfs::trust {
 
 struct Foundation {
-  crypto::Key secret{};            // of the cluster: wraps the seeds of its authorities
-  crypto::Key seed{};              // of the authority
-  std::vector<std::string> chain;  // its certificate, then those of the authorities before it
+  crypto::Key secret{};            // the cluster secret, which wraps the seeds of its authorities
+  crypto::Key seed{};              // the authority's private key
+  std::vector<std::string> chain;  // the authority's certificate, then those of its predecessors
   std::vector<ClientKey> root_keys;
 
   // `secret` and `seed` come from Env::secret_key(). kInvalid: the root key's secret is too short.
@@ -21,7 +22,7 @@ struct Foundation {
   Fingerprint fingerprint() const;
 
   std::string encode() const;
-  // kInvalid, also when the seed is not that of the certificate.
+  // Fails with kInvalid for malformed bytes, or if the seed does not match the certificate.
   static Result<Foundation> decode(std::string_view bytes);
   bool operator==(const Foundation&) const = default;
 };

@@ -1,8 +1,8 @@
 #pragma once
 // The certificates that a cluster gives its gateways for HTTPS. Browsers take no Ed25519, so each
 // authority has an HTTPS authority: a P-256 key that is derived from its seed. Native ports take
-// only Ed25519, so these certificates give no right there. Plain functions; OpenSSL draws the nonce
-// of each signature.
+// only Ed25519, so these certificates give no right there. Plain functions; OpenSSL generates the
+// nonce of each signature.
 
 #include <span>
 #include <string>
@@ -20,11 +20,11 @@ crypto::OpenSslKey https_key(const crypto::Key& seed);
 // A SubjectPublicKeyInfo in DER.
 std::string https_public_key(const crypto::Key& seed);
 
-// Each is an IP address, or a host name that may begin with "*.". kInvalid.
+// Fails with kInvalid unless each name is an IP address, or a host name that may begin with "*.".
 Result<void> check_https_names(std::span<const std::string> names);
 
 struct HttpsIssuer {
-  std::vector<crypto::Key> seeds;  // of the authorities that count, the oldest first; at least one
+  std::vector<crypto::Key> seeds;  // of all valid authorities, oldest first; never empty
   crypto::Key nonce{};             // random, for serial numbers
   WallTime now;
 };

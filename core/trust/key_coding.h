@@ -1,6 +1,6 @@
 #pragma once
-// The parts that the encodings of states, foundations and a server's file share. Readers follow
-// Decoder: after a short field it is not ok(), and the caller checks that once.
+// The parts that the encodings of states, bootstrap secrets and a server's file share. Readers
+// follow Decoder: after a short field it is not ok(), and the caller checks that once.
 
 #include <optional>
 #include <string>
@@ -34,7 +34,7 @@ inline void write_root_key(Encoder& out, const ClientKey& root) {
   out.raw(crypto::view(root.key)).u8(static_cast<uint8_t>(root.role));
   out.text(root.name).text(root.endorsement);
 }
-// Nothing unless it is an admin's or a gateway's.
+// Returns nothing unless the key has the role of an admin or a gateway.
 inline std::optional<ClientKey> read_root_key(Decoder& in) {
   ClientKey root{.key = read_key(in),
                  .role = static_cast<Role>(in.u8()),

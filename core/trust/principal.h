@@ -12,15 +12,15 @@
 
 namespace dogfs::trust {
 
-// The numbers are stored.
+// The cluster's security mode. The numbers are stored, so they never change.
 enum class Mode : uint8_t {
-  kOff = 0,      // nobody is asked for a proof
+  kOff = 0,      // no caller is authenticated
   kAllow = 1,    // servers and clients with keys use TLS, and everybody else is still served
-  kRequire = 2,  // nothing is served without a proof
+  kRequire = 2,  // only authenticated callers are served
 };
 std::string_view mode_name(Mode mode);
 
-// The numbers are stored.
+// The role of a peer. The numbers are stored, so they never change.
 enum class Role : uint8_t {
   kNobody = 0,  // showed no key, or a revoked key, to a cluster that requires proofs
   kMetadata = 1,
@@ -55,10 +55,10 @@ constexpr Roles operator|(Role a, Role b) { return Roles(a) | Roles(b); }
 
 struct Principal {
   Role role = Role::kUnchecked;
-  std::optional<crypto::Key> key{};  // public; of whoever came by TLS
-  NodeId node{};                     // of a server; 0 until a new chunk server has registered
+  std::optional<crypto::Key> key{};  // the public key of a peer that uses TLS
+  NodeId node{};                     // servers only; 0 until a new chunk server has registered
   std::string name{};                // of a server or a user
-  // Every server knows this key or its certificate: a server, or the root key. Who is not pinned
+  // Every server knows this key or its certificate: a server, or the root key. Any other caller
   // needs capabilities at chunk servers, whatever the role.
   bool pinned = false;
 

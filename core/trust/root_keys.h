@@ -1,7 +1,6 @@
 #pragma once
-// RootKeys: which root keys count. A replacement makes a new key the current key; the old keys
-// count beside it until they are retired. Plain values and pure functions; each change does nothing
-// new when it is repeated.
+// RootKeys: which root keys are valid. A replacement makes a new key the current key; the old keys
+// stay valid until they are retired. Plain values and pure functions; each change is idempotent.
 
 #include <optional>
 #include <span>
@@ -12,14 +11,14 @@
 
 namespace dogfs::trust {
 
-// In the state of trust and in the audit log, for a root key that awaits its retirement.
+// The name, in the trust state and the audit log, of a root key that is replaced but not retired.
 inline constexpr std::string_view kOldRootName = "root:old";
 inline constexpr size_t kOldRootKeysMax = 4;
-inline constexpr size_t kRetiredRootKeysMax = 64;  // that are remembered
+inline constexpr size_t kRetiredRootKeysMax = 64;  // how many retired keys are remembered
 
 // A root key is known by the public key that gateways derive from it.
 crypto::Key root_identity(std::string_view access_key, std::string_view secret);
-// Its first digits, for people.
+// The first digits of a root key's identity, for display.
 std::string root_label(const crypto::Key& identity);
 
 struct RootKeys {

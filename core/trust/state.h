@@ -1,7 +1,7 @@
 #pragma once
-// State: whom a cluster trusts. It lies in the metadata as rows, and every server keeps a copy on
-// its disk, so that it knows its peers while there is no leader. It holds no plain secret. A plain
-// value; changes.h changes it.
+// State: whom a cluster trusts. It is stored in the metadata as rows, and every server keeps a copy
+// on its disk, so that it knows its peers while there is no leader. It holds no plain secret. A
+// plain value; changes.h changes it.
 
 #include <map>
 #include <optional>
@@ -17,15 +17,15 @@ namespace dogfs::trust {
 struct Authority {
   crypto::Key key{};
   std::string certificate;   // signed by the authority before it
-  std::string wrapped_seed;  // under the cluster's secret; chunk servers do not get it
-  bool retired = false;      // what it signed counts no more
+  std::string wrapped_seed;  // encrypted with the cluster's secret; not sent to chunk servers
+  bool retired = false;      // certificates that this authority signed are no longer valid
   bool operator==(const Authority&) const = default;
 };
 
-// The numbers are stored.
+// The status of a server's key. The numbers are stored, so they never change.
 enum class Standing : uint8_t {
-  kIssued = 1,     // it has a certificate, and has not been used yet
-  kConfirmed = 2,  // the key of its node
+  kIssued = 1,     // the key has a certificate, but has not been used yet
+  kConfirmed = 2,  // the node's current key
   kReplaced = 3,   // the node has a later key
   kRevoked = 4,
 };
@@ -34,10 +34,10 @@ struct ServerKey {
   Role role = Role::kChunk;
   NodeId node;  // 0 until a new chunk server has registered
   std::string name;
-  uint32_t authority = 0;  // that signed its certificate; an index
+  uint32_t authority = 0;  // index of the authority that signed the key's certificate
   Standing standing = Standing::kIssued;
-  bool renew = false;     // the server is asked to replace it; if only issued: made in a renewal
-  bool by_token = false;  // else it was let in while the cluster did not require proofs
+  bool renew = false;     // the server must replace this key; with kIssued: a renewal made the key
+  bool by_token = false;  // false: admitted while the cluster required no authentication
   bool valid() const { return standing == Standing::kIssued || standing == Standing::kConfirmed; }
   bool operator==(const ServerKey&) const = default;
 };
@@ -61,17 +61,17 @@ struct State {
   std::map<crypto::Key, ClientKey> root_keys;  // for commands and for gateways
   std::map<crypto::Key, Token> tokens;         // by digest
 
-  // Of the authorities that are not retired, the oldest first. Tokens and endorsements name that.
+  // The fingerprints of valid authorities. Tokens and endorsements name the first, the oldest.
   std::vector<Fingerprint> fingerprints() const;
-  // From this authority back to the first, as it stands behind a server's certificate.
+  // The certificates from this authority back to the first, which follow a server's certificate.
   std::vector<std::string> chain_of(uint32_t authority) const;
   // The key that the node has confirmed; null if there is none.
   const std::pair<const crypto::Key, ServerKey>* key_of(NodeId node) const;
-  // What a chunk server may know.
+  // The part of the state that may be sent to chunk servers.
   State for_chunk_servers() const;
 
-  Rows rows() const;  // all but the version
-  // kCorrupt.
+  Rows rows() const;  // encodes everything except `version`
+  // Fails with kCorrupt for malformed rows.
   static Result<State> from_rows(uint64_t version, const Rows& rows);
   std::string encode() const;
   static Result<State> decode(std::string_view bytes);

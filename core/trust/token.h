@@ -1,5 +1,5 @@
 #pragma once
-// JoinToken: lets one server join a cluster, and tells it which cluster to believe. The cluster
+// JoinToken: lets one server join a cluster, and tells it which cluster to trust. The cluster
 // stores only a digest of the secret. A plain value.
 
 #include <string>
@@ -13,15 +13,15 @@
 namespace dogfs::trust {
 
 struct JoinToken {
-  Role role = Role::kChunk;  // or kMetadata
+  Role role = Role::kChunk;  // kChunk or kMetadata
   crypto::Key secret{};
   Fingerprint authority{};
-  std::vector<Address> servers;  // metadata servers, when it was made
+  std::vector<Address> servers;  // the metadata servers when the token was created
 
   // "dogfs1-chunk-" and hexadecimal digits, with a checksum.
   std::string text() const;
-  // Blanks, line ends, quotes, a byte order mark and "NAME=" are left out. kInvalid; the message
-  // never repeats the text.
+  // Blanks, line ends, quotes, a byte order mark and "NAME=" are ignored. Fails with kInvalid; the
+  // message never repeats the text.
   static Result<JoinToken> parse(std::string_view text);
   bool operator==(const JoinToken&) const = default;
 };

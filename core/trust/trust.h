@@ -1,6 +1,6 @@
 #pragma once
-// Trust: who one node is, and whom it believes. core/rpc asks it about every connection and every
-// request. It belongs to the node's Env; one thread.
+// Trust: one node's identity, and the peers that it trusts. core/rpc asks it about every connection
+// and every request. It belongs to the node's Env; one thread.
 
 #include <functional>
 #include <map>
@@ -20,59 +20,59 @@ struct ClientCredentials {
   std::string access_key;
   std::string secret;
   KeyUse use = KeyUse::kClient;
-  // Empty: the client believes the authority that its own key endorsed.
+  // Empty: the client trusts the authority that its own key endorsed.
   std::vector<Fingerprint> authorities{};
-  // It speaks without TLS until a server offers TLS, and insists once the cluster requires it. For
-  // a gateway, which has its key in an open cluster, too.
+  // The client connects without TLS until a server offers TLS, and demands TLS once the cluster
+  // requires it. For a gateway, which has its key in an open cluster, too.
   bool follows = false;
 };
 
-// What a server keeps in its data directory.
+// The credentials that a server keeps in its data directory.
 struct ServerCredentials {
   crypto::Key seed{};
-  std::vector<std::string> chain{};            // empty until it has a certificate
-  std::vector<crypto::Key> capability_keys{};  // of a chunk server: the newest, and that before it
-  uint64_t renewed_epoch = 0;  // since which the leader signs with the newest; 0: not yet
-  std::optional<crypto::Key> cluster_secret{};  // of a metadata server
-  std::optional<crypto::Key> next_seed{};       // for which a certificate is being asked
+  std::vector<std::string> chain{};            // empty until the server has a certificate
+  std::vector<crypto::Key> capability_keys{};  // chunk servers only: newest and previous key
+  uint64_t renewed_epoch = 0;  // the epoch since which the leader uses the newest key; 0: not yet
+  std::optional<crypto::Key> cluster_secret{};  // metadata servers only
+  std::optional<crypto::Key> next_seed{};       // a new key that awaits its certificate
   crypto::Key token{};                          // the digest of the token that it joined with
-  std::vector<std::string> token_servers{};     // at which it joined
+  std::vector<std::string> token_servers{};     // the addresses in the join token
   State state{};
   bool operator==(const ServerCredentials&) const = default;
 };
 
-// Somebody who was served without a proof, and would not be under Mode::kRequire.
+// A caller that was served without authentication, and would be refused under Mode::kRequire.
 struct UnprovenCaller {
   Instant last;
   uint64_t requests = 0;
-  bool has_key = false;  // that the cluster does not know
+  bool has_key = false;  // the caller presented a key that the cluster does not know
 };
 
 class Trust {
  public:
-  // kInvalid: the secret is too short, and the client does not follow.
+  // Fails with kInvalid if the secret is too short, unless `credentials.follows` is set.
   static Result<std::shared_ptr<Trust>> of_client(const ClientCredentials& credentials);
-  // A key that proves nothing, and belief in any server: for the one call that makes a cluster
-  // secure, so that its secrets do not travel in plain.
+  // Uses an unregistered key, and trusts any server: for the one call that makes a cluster secure,
+  // so that its secrets do not travel in plain.
   static std::shared_ptr<Trust> of_first_contact(const crypto::Key& seed);
   static std::shared_ptr<Trust> of_server(ServerCredentials credentials);
 
-  // Counts up whenever an answer below may have changed.
+  // Increases whenever the result of any other method may have changed.
   uint64_t generation() const { return generation_; }
   bool is_server() const { return server_; }
   const std::shared_ptr<const TlsIdentity>& identity();
-  // The authorities that this node believes; of a client, once it has reached a metadata server.
+  // The authorities that this node trusts. A client learns them when it reaches a metadata server.
   const std::vector<Fingerprint>& authorities() const { return authorities_; }
-  // Of a client: as a server said last.
+  // For a client: the security mode that a server reported last.
   Mode mode() const { return mode_; }
 
   // --- Calling ---
   bool speaks_tls() const;
-  // A server said that the cluster has this mode; `proved`: and showed a good certificate.
+  // Records the mode that a server reported. `proved`: the server presented a valid certificate.
   void heard_of(Mode mode, bool proved);
-  // Who answered. kDenied when this node insists on a proof, and that is none.
+  // Identifies the server. kDenied if this node requires authentication and the proof is invalid.
   Result<Principal> check_server(const TlsProof& proof, std::string_view endorsement);
-  // A server that joins believes the authority of its token, and no other, until it has a state.
+  // A server that joins trusts the authority of its token, and no other, until it has a state.
   void expect(const Fingerprint& authority);
 
   // --- Being called ---
@@ -80,7 +80,7 @@ class Trust {
   // Null for a key that the state does not have.
   const ServerKey* server_key(const crypto::Key& key) const;
   std::string endorsement_for(const crypto::Key& key) const;
-  // Metadata servers know the users. It is asked for each request of a user, so it must be quick.
+  // Looks up a user's key on a metadata server. It runs for each user request, so it must be fast.
   using Users = std::function<const ClientKey*(const crypto::Key&)>;
   void set_users(Users users) { users_ = std::move(users); }
   // Says whether users may be missing, as after a restart without a leader. A client whose key is
@@ -89,28 +89,28 @@ class Trust {
   bool knows_users() const { return static_cast<bool>(users_); }
   void note_unproven(const std::string& host, bool has_key, Instant now);
   const std::map<std::string, UnprovenCaller>& unproven() const { return unproven_; }
-  // A refused client tries again many times. False if the same was refused in the last seconds.
+  // A refused client retries often. Returns false if the same refusal occurred in the last seconds.
   bool is_new_refusal(std::string refusal, Instant now);
 
-  // --- Of a server ---
+  // --- Servers only ---
   const ServerCredentials& credentials() const { return credentials_; }
   const State& state() const { return credentials_.state; }
   uint64_t stamp() const { return stamp_; }
   void replace(ServerCredentials credentials);
   void adopt(State state);
-  // Of a metadata server; nothing while it lacks the cluster's secret.
+  // Metadata servers only. Returns nothing while the server lacks the cluster's secret.
   std::optional<crypto::Key> authority_seed(uint32_t authority) const;
 
   // --- Capabilities ---
   // The leader raises the epoch now and then. A chunk server takes the epoch before the last that
   // it heard, and every later epoch: so no clock is needed, and no leader.
   uint64_t capability_epoch() const { return state().capability_epoch; }
-  // Of a chunk server: the keys with which the leader signs for it.
+  // Chunk servers only: the keys with which the leader signs capabilities for this server.
   std::span<const crypto::Mac> capability_keys() const { return own_keys_; }
-  // Of a metadata server: the key for that chunk server, valid until the next change. Null while
+  // Metadata servers only: the key for that chunk server, valid until the next change. Null while
   // either server lacks a certificate.
   const crypto::Mac* capability_key_for(NodeId node);
-  // A key that all metadata servers have, and nobody else; null as above.
+  // A key shared by all metadata servers and nobody else; null while this server lacks credentials.
   const crypto::Mac* metadata_key() const { return metadata_key_ ? &*metadata_key_ : nullptr; }
 
  private:
@@ -120,16 +120,16 @@ class Trust {
   Result<Principal> prove_server(const TlsProof& proof);
   Role role_of_unknown(Role strict) const;
 
-  ServerCredentials credentials_;  // of a client, the seed alone
+  ServerCredentials credentials_;  // a client uses only the seed
   bool server_ = false;
-  bool insists_ = false;  // whatever the mode
+  bool insists_ = false;  // requires authenticated servers in every mode
   bool speaks_tls_ = false;
   Mode mode_ = Mode::kOff;
   uint64_t generation_ = 1;
   uint64_t stamp_ = 0;
   std::shared_ptr<const TlsIdentity> identity_;  // made when it is first needed
   std::vector<Fingerprint> authorities_;
-  std::map<std::vector<std::string>, Principal> verified_;  // chains, under these authorities
+  std::map<std::vector<std::string>, Principal> verified_;  // cache of verified certificate chains
   Users users_;
   std::function<bool()> users_lag_;
   std::map<std::string, UnprovenCaller> unproven_;  // by host

@@ -9,7 +9,7 @@
 
 namespace dogfs::metadata {
 
-// By FileType.
+// Indexed by FileType.
 inline constexpr std::array<std::string_view, 6> kFileTypeKeys{
     "regular", "symlink", "fifo", "socket", "character_device", "block_device"};
 

@@ -24,13 +24,14 @@ struct LocatedShard {
   std::string address;
   placement::NodeState state = placement::NodeState::kLive;
   uint32_t checksum = 0;
-  // The server's name, for messages; cut so that a location fits a frame. Older leaders send none.
+  // The server's name, for messages; truncated so that a location fits a frame. Older leaders send
+  // none.
   static constexpr size_t kNameBytesMax = 128;
   std::string name{};
-  // The leader adds these for users, outside the state machine (nodes/capability).
+  // The leader sets the next two fields for users, outside the state machine (nodes/capability).
   std::string capability{};
   bool checksum_hidden = false;  // `checksum` is a keyed hash that the chunk server can verify
-  bool slow = false;             // its server is far slower than the others
+  bool slow = false;             // the shard's server is far slower than the others
   void describe(auto& fields) {
     fields(1, "index", index);
     fields(2, "node", node);
@@ -65,16 +66,16 @@ struct LocatedBlock {
   Generation generation;
   PlacementVersion placement_version;
   uint64_t block_length = 0;
-  placement::Policy policy;          // rep-N while the bytes lie in append logs
+  placement::Policy policy;          // rep-N while the bytes are in append logs
   std::vector<LocatedShard> shards;  // durable shards, by index; all replicas if not sealed
   LocatedState state = LocatedState::kSealed;
   bool open_end() const { return state != LocatedState::kSealed && length == 0; }
   // Each shard is an append log of this generation, not a shard file. Also true of unsealed blocks.
   bool log = false;
   Epoch epoch;              // 0 unless `log`
-  uint32_t ordinal = 0;     // among the file's append blocks; 0 unless `log`
-  uint32_t cell_bytes = 0;  // unit of its striping; 0 on the wire: that of the FileLocation
-  std::optional<Sha256Digest> digest = std::nullopt;  // of all its bytes
+  uint32_t ordinal = 0;     // position among the file's append blocks; 0 unless `log`
+  uint32_t cell_bytes = 0;  // the stripe unit; 0 on the wire: use FileLocation::cell_bytes
+  std::optional<Sha256Digest> digest = std::nullopt;  // covers the whole block
   void describe(auto& fields) {
     fields(1, "file_offset", file_offset);
     fields(2, "length", length);
@@ -95,10 +96,10 @@ struct LocatedBlock {
   bool operator==(const LocatedBlock&) const = default;
 };
 
-// A stretch of a file that was written in place (rules/posix/README.md). Its stored bytes are
+// A range of a file that was written in place (rules/posix/README.md). Its stored bytes are
 // `content`, or those of the next `blocks` blocks of the location. A hole has neither.
 struct LocatedPiece {
-  uint64_t offset = 0;  // both count plain bytes of the file
+  uint64_t offset = 0;  // `offset` and `length` count plaintext bytes of the file
   uint64_t length = 0;
   std::string content = {};
   uint32_t blocks = 0;
@@ -120,7 +121,7 @@ struct LocatedPiece {
 
 struct FileLocation {
   FileHandle file;
-  uint64_t length = 0;  // of the whole file, without a block that is not sealed
+  uint64_t length = 0;  // size of the whole file, excluding an unsealed block
   uint32_t cell_bytes = 0;
   // The blocks that overlap the requested range, by file offset. An unsealed block follows them if
   // the range reaches the end of the sealed blocks.
@@ -129,8 +130,8 @@ struct FileLocation {
   // to, they are its head, and the first block begins behind them.
   std::string content;
   bool more = false;  // the range goes on after the last block returned
-  // Identifies the file's bytes, wherever they lie. While it stays the same, the file has at most
-  // been appended to. 0: an inline file, or unknown.
+  // Identifies the file's bytes, wherever they are stored. While it stays the same, the file has at
+  // most been appended to. 0: an inline file, or unknown.
   uint64_t contents = 0;
   // Present for an encrypted file. The other lengths and offsets here then count stored bytes.
   std::optional<uint64_t> plain_length = {};

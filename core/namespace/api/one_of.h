@@ -10,7 +10,7 @@
 
 namespace dogfs::metadata::detail {
 
-// The lines of operations/table.def begin with a comma; `Nothing` stands before the first.
+// `Nothing` is a dummy parameter, because every line of operations/table.def expands to ", Type".
 template <class Nothing, class... Kinds>
 class OneOf : public std::variant<Kinds...> {
  public:

@@ -1,6 +1,6 @@
 #pragma once
-// Where packs are (packs.h), for the state machine and for clients, who choose one by themselves.
-// Pure.
+// The paths of packs (packs.h), shared by the state machine and by clients, which choose their pack
+// themselves. Pure.
 
 #include <string>
 #include <string_view>
@@ -12,9 +12,9 @@ namespace dogfs::metadata {
 
 inline constexpr std::string_view kPacksDirectory = "/.packs";
 
-// Of files of that policy; `number` below limits::kPacksPerPolicy. Each group has packs of its own.
+// The path of the group's pack `number` (below limits::kPacksPerPolicy) for this storage policy.
 std::string pack_path(const placement::Policy& policy, uint32_t number, GroupId group = {});
-// The slot that the name or the path of a pack gives; 0 for any other text.
+// Parses the slot from a pack's name or path. Returns 0 for any other text.
 Slot slot_of_pack(std::string_view name);
 
 }  // namespace dogfs::metadata

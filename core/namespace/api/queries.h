@@ -31,8 +31,8 @@ constexpr std::pair<EntryKind, EntryKind> choices(EntryKind) {
   return {EntryKind::kDirectory, EntryKind::kFile};
 }
 
-// How deep in the path lies what says so: 0 the cluster as it was founded, 1 the root, n + 1 what
-// the first n names lead to.
+// The level of the path that sets each layout field: 0 for the cluster's initial defaults, 1 for
+// the root, and n + 1 for the entry that the first n names lead to.
 struct LayoutLevels {
   uint32_t policy = 0;
   uint32_t block_bytes = 0;
@@ -42,12 +42,12 @@ struct LayoutLevels {
   bool operator==(const LayoutLevels&) const = default;
 };
 
-// What a file was made with; for a directory, what new files in it get.
+// The effective layout: of a file as it was created, or of new files in a directory.
 struct LayoutInForce {
   placement::Policy policy;
   uint64_t block_bytes = 0;
   uint32_t cell_bytes = 0;
-  ContentMode content_mode = ContentMode::kNone;  // for a file, what its directory says now
+  ContentMode content_mode = ContentMode::kNone;  // for a file: its directory's current mode
   LayoutLevels from;
   std::string encryption_key = {};  // "": no encryption
   bool operator==(const LayoutInForce&) const = default;
@@ -56,30 +56,29 @@ struct LayoutInForce {
 struct Attributes {
   EntryKind kind = EntryKind::kDirectory;
   InodeId id;
-  InodeId home;          // of a file
-  uint64_t length = 0;   // of a file
-  uint32_t blocks = 0;   // of a file
-  uint64_t changes = 0;  // of a file, since it was published: with its id, its version
+  InodeId home;          // files only: the directory in which the file was created
+  uint64_t length = 0;   // files only
+  uint32_t blocks = 0;   // files only
+  uint64_t changes = 0;  // files only: changes since publication; with `id`, the file's version
   WallTime modified;
-  InodeAttributes inode;     // in a listing with those labels only that were asked for
-  placement::Policy policy;  // of a file; for a directory, what new files in it get
-  // It is being appended to: the file goes on behind `length` in a block whose length is not fixed.
-  // Locate it and ask the block's primary.
+  InodeAttributes inode;     // a listing includes only the requested labels
+  placement::Policy policy;  // for a directory: the storage policy of new files in it
+  // The file is being appended to, and continues past `length` in an open block. For the exact
+  // length, locate that block and ask its primary.
   bool appending = false;
-  uint64_t block_bytes = 0;  // with the policy, as in LayoutInForce
+  uint64_t block_bytes = 0;  // this field and the next three are as in LayoutInForce
   uint32_t cell_bytes = 0;
   ContentMode content_mode = ContentMode::kNone;
   LayoutLevels layout_from;
-  std::optional<Removal> removed = std::nullopt;  // in the trash, as far as that is known
-  std::string encryption_key = {};  // of a directory: new files get this key; "": no encryption
-  std::optional<FileEncryption> encryption = {};  // of a file
-  // Of a directory in a partitioned cluster: the slots of its names. The Session takes this hint.
+  std::optional<Removal> removed = std::nullopt;  // for a trash entry: its origin, if known
+  std::string encryption_key = {};  // for a directory: the key of new files; "": no encryption
+  std::optional<FileEncryption> encryption = {};  // files only
+  // For a directory in a partitioned cluster: the slots of its names, a routing hint for Session.
   std::optional<Elsewhere> names = {};
   FileType type = FileType::kRegular;
-  std::string link_target = {};            // of a symbolic link
-  uint32_t more_names = 0;                 // of a file with hard links; all have its id
-  std::optional<InodeStatus> status = {};  // in the listing of a mount
-  // All its bytes live in its inode, and not in blocks.
+  std::string link_target = {};  // symbolic links only
+  uint32_t more_names = 0;       // the file's additional hard links, which all have its id
+  std::optional<InodeStatus> status = {};  // set only in listings for mounts
   FileVersion version() const { return {id, changes}; }
   bool is_inline() const { return kind == EntryKind::kFile && blocks == 0; }
   void describe(auto& fields) {
@@ -113,18 +112,18 @@ struct Attributes {
   bool operator==(const Attributes&) const = default;
 };
 
-// What lies below a directory: bytes as long as the files are, however they are stored.
+// The usage of a directory tree. Bytes are logical file lengths, however the files are stored.
 struct Use {
   uint64_t bytes = 0;
   uint64_t entries = 0;  // files and directories
-  // The rest is not told to clients.
-  uint64_t locked = 0;         // files (rules/objects/locks.h)
+  // The remaining fields are not sent to clients.
+  uint64_t locked = 0;         // files under object lock (rules/objects/locks.h)
   uint64_t versions = 0;       // noncurrent versions and delete markers; they are entries, too
-  uint64_t keys = 0;           // the other files, and directories that are not only implied
+  uint64_t keys = 0;           // current files, and directories that were created explicitly
   uint64_t plain = 0;          // files with unencrypted bytes
   uint64_t links = 0;          // further names of files with hard links
-  uint64_t unfinished = 0;     // versions (rules/objects/unfinished_versions.h)
-  uint64_t version_bytes = 0;  // of `bytes`; only a group's own sums have them
+  uint64_t unfinished = 0;     // unfinished versions (rules/objects/unfinished_versions.h)
+  uint64_t version_bytes = 0;  // noncurrent part of `bytes`; only in a group's local sums
   bool operator==(const Use&) const = default;
 };
 inline constexpr uint64_t Use::* kUseMembers[] = {
@@ -145,7 +144,7 @@ struct DirectoryUse {
 struct ListEntry {
   std::string name;
   Attributes attributes;
-  std::vector<ImageFound> image = {};  // one, for ListQuery::verbatim; a list keeps entries small
+  std::vector<ImageFound> image = {};  // one item for ListQuery::verbatim; a vector saves memory
   void describe(auto& fields) {
     fields(1, "name", name);
     fields(2, "attributes", attributes);
@@ -164,14 +163,14 @@ struct Listing {
   bool operator==(const Listing&) const = default;
 };
 
-// A stretch of a block.
+// A byte range of a block.
 struct PackedRange {
   uint64_t offset = 0;
   uint64_t length = 0;
   auto operator<=>(const PackedRange&) const = default;
 };
 
-// What a file has of a block of a pack.
+// The ranges of a pack's block that one file uses.
 struct PackedFile {
   FileHandle file;
   std::vector<PackedRange> ranges;  // ascending, none twice
@@ -182,13 +181,13 @@ struct PackedFile {
   bool operator==(const PackedFile&) const = default;
 };
 
-// The files that have bytes of a block of a pack, and where it is. A page of them: `last` was the
-// last that was looked at, also when it is none of these.
+// The location of a pack's block, and one page of the files that use it. `last` is the last file
+// examined, even if that file is not in `files`.
 struct BlockReferrers {
-  LocatedBlock block;             // all of it
+  LocatedBlock block;             // the location of the whole block
   std::vector<PackedFile> files;  // by id; at most limits::kReferrersPerAnswer
   InodeId last;
-  bool more = false;  // ask again after the last one
+  bool more = false;  // more files follow: query again after `last`
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "files", files, limits::kReferrersPerAnswer);
@@ -198,29 +197,29 @@ struct BlockReferrers {
   bool operator==(const BlockReferrers&) const = default;
 };
 
-// Groups send these to each other by position, so a new member goes to the end.
+// Metadata groups exchange these counters by position, so add new members at the end.
 struct Counters {
-  uint64_t files = 0;        // linked ones, and those of trees being removed
-  uint64_t directories = 0;  // the root counts
-  uint64_t uploads = 0;      // open ones
+  uint64_t files = 0;        // linked files, and files in trees that are being removed
+  uint64_t directories = 0;  // including the root
+  uint64_t uploads = 0;      // open uploads
   uint64_t sessions = 0;
   uint64_t blocks = 0;                   // allocated or committed, not garbage
-  uint64_t blocks_below_full_width = 0;  // committed ones with a shard missing
+  uint64_t blocks_below_full_width = 0;  // committed blocks that lack a shard
   uint64_t garbage_blocks = 0;
-  uint64_t garbage_bytes = 0;  // shard bytes awaiting deletion, former generations' among them
-  uint64_t append_blocks = 0;  // in use, with append logs: open, being sealed or to be converted
-  uint64_t former_generations = 0;  // of blocks in use, awaiting deletion
-  uint64_t placed_bytes = 0;        // of shards of blocks in use, former generations not counted
-  uint64_t pack_bytes = 0;          // of sealed blocks of packs
-  uint64_t packed_bytes = 0;        // that files have in blocks of packs, sealed or not
-  uint64_t block_bytes = 0;         // of sealed blocks in use, each counted once
-  uint64_t known_blocks = 0;        // of them, those that new files may share by their digests
+  uint64_t garbage_bytes = 0;       // shard bytes awaiting deletion, including obsolete generations
+  uint64_t append_blocks = 0;       // blocks in append logs: open, sealing or awaiting conversion
+  uint64_t former_generations = 0;  // obsolete generations of live blocks, awaiting deletion
+  uint64_t placed_bytes = 0;        // shard bytes of live blocks, excluding obsolete generations
+  uint64_t pack_bytes = 0;          // total length of the sealed blocks of packs
+  uint64_t packed_bytes = 0;        // bytes that files use in blocks of packs, sealed or not
+  uint64_t block_bytes = 0;         // total length of sealed live blocks, each counted once
+  uint64_t known_blocks = 0;        // sealed blocks that are available for deduplication
   uint64_t stand_in_blocks = 0;     // sealed blocks whose replicas await their conversion
-  uint64_t held_bytes = 0;          // of sealed blocks that only tree snapshots keep
-  uint64_t old_rows = 0;            // that tree snapshots keep, in all groups that hold them
+  uint64_t held_bytes = 0;          // bytes of sealed blocks that only tree snapshots keep
+  uint64_t old_rows = 0;            // old rows kept for tree snapshots, counting every group's copy
   uint64_t old_row_bytes = 0;
-  uint64_t conversions = 0;        // of trees, to their storage policies
-  uint64_t converting_blocks = 0;  // that are marked for another storage policy
+  uint64_t conversions = 0;        // trees being converted to their storage policies
+  uint64_t converting_blocks = 0;  // blocks marked for another storage policy
   uint64_t converting_bytes = 0;
   bool operator==(const Counters&) const = default;
 };
@@ -232,8 +231,8 @@ struct ClusterSettings {
   placement::Policy policy;
   uint64_t block_bytes = 0;
   uint32_t cell_bytes = 0;
-  uint32_t inline_bytes = 0;   // files up to here live in their inode
-  uint64_t trash_seconds = 0;  // how long what is removed is kept
+  uint32_t inline_bytes = 0;   // files up to this size are stored in their inode
+  uint64_t trash_seconds = 0;  // how long removed entries stay in the trash
   placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
   bool refuses_stand_ins = false;  // see SetStandIns
   bool operator==(const ClusterSettings&) const = default;
@@ -242,7 +241,7 @@ struct ClusterSettings {
 struct ClusterStatus {
   ClusterSettings settings;
   Counters counters;
-  uint64_t file_bytes = 0;  // of all files that have a name, as long as they are
+  uint64_t file_bytes = 0;  // total logical length of all linked files
   MapVersion map_version;
   SpaceCounts space = {};
   void describe(auto& fields) {
@@ -285,7 +284,7 @@ struct ClusterStatus {
   bool operator==(const ClusterStatus&) const = default;
 };
 
-// --- What clients ask -------------------------------------------------------------------------
+// --- Queries from clients ---
 
 struct StatQuery {
   std::string path;
@@ -295,10 +294,10 @@ struct StatQuery {
 
 struct ListQuery {
   std::string path;
-  std::string after;                     // names up to this one were seen already
+  std::string after;                     // the page starts after this name
   uint32_t limit = 0;                    // capped at limits::kListPageMax
-  std::vector<std::string> labels = {};  // by name: entries are given with these of theirs
-  // From a mount: the id of the directory, or else kNotFound. The entries then have their status.
+  std::vector<std::string> labels = {};  // names of the labels to return with each entry
+  // Set by mounts: the expected directory id, or else kNotFound. Entries then include their status.
   InodeId directory = {};
   // For administrators: all names as they are stored, hidden names too, with images in place of
   // attributes. The path may lead to a dormant directory.
@@ -316,17 +315,17 @@ struct ListQuery {
 
 struct LocateQuery {
   std::string path;
-  FileHandle file;  // instead of the path, when that is empty
+  FileHandle file;  // used if `path` is empty
   uint64_t offset = 0;
   uint64_t length = UINT64_MAX;
-  // For checks: without the damaged shards and copies that a reader may still try.
+  // For integrity checks: omit the damaged shards and replicas that a reader may still try.
   bool without_lost = false;
   Reading reading = Reading::kUnaware;
-  Opening opening = {};  // of `file`; users need it
+  Opening opening = {};  // how `file` was opened; required from users
   // The reader knows FileLocation::pieces and FileLocation::type. Other readers get kUnsupported
   // for files that need them.
   bool knows_pieces = false;
-  uint64_t contents = 0;  // the bytes that the reader has begun with, which a pin may have kept
+  uint64_t contents = 0;  // id of the content that the read began with; a pin may have kept it
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "file", file);
@@ -352,18 +351,18 @@ struct StatusQuery {
   bool operator==(const StatusQuery&) const = default;
 };
 
-// Of a directory, or a file, which holds itself.
+// Asks for the usage of a directory tree, or of a single file.
 struct UseQuery {
   std::string path;
   void describe(auto& fields) { fields(1, "path", path, limits::kPathBytesMax); }
   bool operator==(const UseQuery&) const = default;
 };
 
-// Of a sealed and converted block of a pack, for those who compact it; kDenied for who names an
-// asker. kNotFound: it is gone, or garbage; kPrecondition: it is another kind of block.
+// Lists the files that use a pack's sealed and converted block, for compaction. kDenied: the query
+// names a user. kNotFound: the block is gone, or garbage. kPrecondition: another kind of block.
 struct ReferrersQuery {
   BlockId block;
-  InodeId after;  // files up to this one were seen already
+  InodeId after;  // the page starts after this file
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "after", after);
@@ -371,7 +370,7 @@ struct ReferrersQuery {
   bool operator==(const ReferrersQuery&) const = default;
 };
 
-// Where a sealed and converted block lies, for those who repair it; errors as of ReferrersQuery.
+// Locates a sealed and converted block, for repair. Fails like ReferrersQuery.
 struct BlockQuery {
   BlockId block;
   void describe(auto& fields) { fields(1, "block", block); }
@@ -388,12 +387,12 @@ struct Query : detail::Queries {
   using detail::Queries::OneOf;
   bool operator==(const Query& other) const { return equals(other); }
 };
-// A query and who asks it, which is then checked.
+// A query with the identity of its caller, whose permissions are checked.
 struct Question {
   Query query;
   std::optional<Asker> asker;
   std::optional<Route> route = std::nullopt;
-  SnapshotNumber snapshot = 0;  // a query of files or directories is answered as of then
+  SnapshotNumber snapshot = 0;  // nonzero: read files and directories as of this tree snapshot
   void describe(auto& fields) {
     fields.one_of("query", query);
     fields(15, "asker", asker);
@@ -403,7 +402,7 @@ struct Question {
   bool operator==(const Question&) const = default;
 };
 
-using placement::MapChanges;  // to MapQuery
+using placement::MapChanges;  // the answer to MapQuery
 namespace detail {
 using Answers = OneOf<void
 #define ANSWER(type, ...) , type
@@ -419,7 +418,7 @@ using QueryResponse = Result<Answer>;
 // "stat", for errors, traces and metrics.
 std::string_view query_name(const Query& query);
 
-// --- For the leader's loops, which hold the clocks ---------------------------------------------
+// --- Types for the leader's background loops, which keep the timers ---
 
 struct OpenUpload {
   FileHandle file;
@@ -435,20 +434,20 @@ struct OpenSession {
   bool operator==(const OpenSession&) const = default;
 };
 
-// Why nothing refers to a block any more; how long its shards are kept depends on it.
+// Why a block became garbage. The reason decides how long its shards are kept.
 enum class Waste : uint8_t {
-  kUnsaid = 0,    // it became garbage below kWasteVersion
-  kMoved = 1,     // bytes of it were moved elsewhere: an export from before looks for them here
-  kRemoved = 2,   // its files were removed, replaced or cut, or their writer fell silent
-  kUnread = 3,    // its writer gave it up: nobody was ever able to read it
-  kReserved = 4,  // the rewriter is writing it, and a MoveBytes may still take it
+  kUnsaid = 0,    // unknown: the block became garbage before kWasteVersion
+  kMoved = 1,     // the block's bytes were moved, but an earlier export still refers to them here
+  kRemoved = 2,   // the block's files were removed, replaced or truncated, or their lease expired
+  kUnread = 3,    // the writer abandoned the block before it was ever readable
+  kReserved = 4,  // the rewriter is writing the block, and a MoveBytes may still put it to use
 };
 
 struct GarbageShard {
   uint32_t index = 0;
   NodeId node;
   Generation generation;
-  uint64_t bytes = 0;  // of garbage: about so many are freed with it
+  uint64_t bytes = 0;  // for garbage: roughly the space that deleting the shard frees
   bool operator==(const GarbageShard&) const = default;
 };
 
@@ -456,42 +455,42 @@ struct GarbageBlock {
   BlockId block;
   Generation generation;
   PlacementVersion placement_version;
-  LogIndex since;  // the entry that made it garbage
+  LogIndex since;  // the log entry that made the block garbage
   Waste waste = Waste::kUnsaid;
-  std::optional<uint64_t> clock;     // StateMachine::trash_clock() then; absent as kUnsaid
+  std::optional<uint64_t> clock;     // StateMachine::trash_clock() at `since`; absent for kUnsaid
   bool ordered = false;              // chunk servers may be told to delete
-  std::vector<GarbageShard> shards;  // that may still exist
+  std::vector<GarbageShard> shards;  // shards that may still exist
   bool operator==(const GarbageBlock&) const = default;
 };
 
-// A generation of a block in use that its row needs no more (OrderDeletion::former).
+// An obsolete generation of a live block (OrderDeletion::former).
 struct FormerBlock {
   FormerName name;
-  PlacementVersion placement_version;  // of the block as it is now
-  std::optional<uint64_t> clock;       // as of GarbageBlock: when it was needed no more
+  PlacementVersion placement_version;  // the block's current placement version
+  std::optional<uint64_t> clock;       // the trash clock when the generation became obsolete
   bool ordered = false;                // chunk servers may be told to delete
-  std::vector<GarbageShard> shards;    // that may still exist
+  std::vector<GarbageShard> shards;    // shards that may still exist
   bool operator==(const FormerBlock&) const = default;
 };
 
 // A block with append logs, open or not.
 struct AppendBlock {
   BlockId block;
-  FileHandle file;  // that it was made for; of a sealed one others may have it
+  FileHandle file;  // the block's original file; other files may share a sealed block
   Generation generation;
   LocatedState state = LocatedState::kAppending;
-  uint64_t activation = 0;           // 0: its primary has not asked yet
-  bool damaged = false;              // a replica is
-  std::vector<GarbageShard> shards;  // the replicas; of a sealed one the holders
+  uint64_t activation = 0;           // 0: the primary has not activated the block yet
+  bool damaged = false;              // at least one replica is damaged
+  std::vector<GarbageShard> shards;  // the replicas; once sealed, only the complete replicas
   bool operator==(const AppendBlock&) const = default;
 };
 
-// Where a shard is to be built anew.
+// The server on which a shard is to be rebuilt.
 struct RepairShard {
   uint32_t index = 0;
   NodeId node;
   std::string address;
-  bool proven = false;  // the row has its checksum, which the outcome is compared with
+  bool proven = false;  // the row has a checksum against which the rebuilt shard is verified
   void describe(auto& fields) {
     fields(1, "index", index);
     fields(2, "node", node);
@@ -501,12 +500,12 @@ struct RepairShard {
   bool operator==(const RepairShard&) const = default;
 };
 
-// A repair that the leader hands to the first of those servers. Harmless as an AppendTask is.
+// A repair that the leader assigns to the first server in `shards`. Safe to repeat or to drop.
 struct RepairTask {
   BlockId block;
-  PlacementVersion placement;  // of the row that it was decided by
+  PlacementVersion placement;  // the row's version when the repair was planned
   std::vector<RepairShard> shards;
-  bool urgent = false;  // the block has no margin: it goes first, and gives way to nobody
+  bool urgent = false;  // no redundancy is left: the repair goes first and never yields
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "placement_version", placement);
@@ -522,7 +521,7 @@ enum class AppendTaskKind : uint8_t {
 };
 
 // Work on an append block that the leader hands to one of its replicas, in replies to heartbeats.
-// Harmless when done twice, or by two, or never.
+// The task is safe to repeat, to run on two servers at once, or to drop.
 struct AppendTask {
   FileHandle file;
   BlockId block;

@@ -1,6 +1,6 @@
 #pragma once
-// Names that the cluster and its gateways give to files, and no user. Both functions judge the last
-// name of a path, so that a walk or a mount may start inside such a directory. Pure.
+// File names that are reserved for the cluster and its gateways. Both functions check the last name
+// of a path, so that a walk or a mount may start inside such a directory. Pure.
 
 #include <string_view>
 
@@ -10,16 +10,16 @@
 
 namespace dogfs::metadata {
 
-// Bookkeeping, or "%s3-own" or "%s3-key...": S3 objects whose keys are no paths. Those hold users'
-// bytes and are copied with their tree. No pattern matches a reserved name, and no walk removes it.
+// True for bookkeeping, and for "%s3-own" and "%s3-key...", the objects whose keys are not paths.
+// Objects are copied with their tree. No pattern matches a reserved name, and no walk removes it.
 inline bool is_reserved(std::string_view path) {
   return path == "/.trash" || path == kUsersDirectory || path == kDisabledUsersFile ||
          path == kPacksDirectory || path.substr(path.rfind('/') + 1).starts_with(kReservedName);
 }
 
-// /.trash, /.users, /.users-disabled, /.packs, and at any depth the names that begin with "%s3-",
-// such as noncurrent versions and multipart uploads, but for the names of objects. No walk enters
-// or copies these, and no mount shows them.
+// True for /.trash, /.users, /.users-disabled, /.packs, and at any depth the names that begin with
+// "%s3-", such as noncurrent versions and multipart uploads, except the names of objects. No walk
+// enters or copies these, and no mount shows them.
 inline bool is_bookkeeping(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
   const bool object =

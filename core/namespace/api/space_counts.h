@@ -6,21 +6,21 @@
 
 namespace dogfs::metadata {
 
-// Groups send these to each other by position, so a new member goes to the end.
+// Metadata groups exchange these counts by position, so add new members at the end.
 struct SpaceCounts {
   // Lengths of files. The first three are parts of ClusterStatus::file_bytes.
   uint64_t version_bytes = 0;  // noncurrent versions outside the trash
   uint64_t trash_bytes = 0;
-  uint64_t part_bytes = 0;     // of multipart uploads
-  uint64_t upload_bytes = 0;   // of running puts, with the blocks that are only allocated
-  uint64_t removed_bytes = 0;  // without a path: still open somewhere, or being taken apart
+  uint64_t part_bytes = 0;     // parts of multipart uploads
+  uint64_t upload_bytes = 0;   // running puts, including blocks that are only allocated
+  uint64_t removed_bytes = 0;  // unlinked files that are still open, or are being freed
   // Bytes of blocks in use, without redundancy.
   uint64_t allocated_bytes = 0;  // not committed yet
   uint64_t data_bytes = 0;       // known to be stored
-  uint64_t dead_bytes = 0;       // of data_bytes: no present file has them
-  uint64_t snapshot_bytes = 0;   // of data_bytes: only snapshots have them
+  uint64_t dead_bytes = 0;       // the part of data_bytes that no current file uses
+  uint64_t snapshot_bytes = 0;   // the part of data_bytes that only snapshots use
   // Bytes on disks.
-  uint64_t shard_bytes = 0;     // that store data_bytes
+  uint64_t shard_bytes = 0;     // size of the shards that store data_bytes
   uint64_t pack_log_bytes = 0;  // replicas of packs, before their conversion and shortly after
   void describe(auto& fields) {
     fields(1, "version_bytes", version_bytes);

@@ -1,6 +1,6 @@
 #pragma once
 // Whether a cluster stores stand-in replicas (core/placement/stand_in.h). The state machine and
-// every report on puts ask here, so they agree.
+// every report on puts use these functions, so they agree.
 
 #include <cstdint>
 
@@ -15,7 +15,7 @@ inline bool allows_stand_ins(const ClusterSettings& settings) {
   return settings.cluster_version >= kAgingVersion && !settings.refuses_stand_ins;
 }
 
-// The chunk servers that must answer for a put with the cluster's storage policy.
+// How many chunk servers must answer for a put with the cluster's storage policy.
 inline uint32_t servers_for_put(const placement::ClusterMap& map, const ClusterSettings& settings) {
   return placement::servers_for_put(map, settings.policy, allows_stand_ins(settings));
 }

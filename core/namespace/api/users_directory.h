@@ -8,7 +8,7 @@ namespace dogfs::metadata {
 
 inline constexpr std::string_view kUsersDirectory = "/.users";
 // Users and keys that were disabled while a metadata group was lost, when no record could change.
-// This file lies in the root group alone, and its label overrides the records.
+// This file is in the root group alone, and its label overrides the records.
 inline constexpr std::string_view kDisabledUsersFile = "/.users-disabled";
 
 }  // namespace dogfs::metadata

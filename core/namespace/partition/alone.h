@@ -11,9 +11,9 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// Nothing: `work` completed. After a Hindrance all its writes are undone.
+// Returns nothing if `work` completed. After a conflict, all writes of `work` are undone.
 std::optional<Hindrance> write_alone(Tables& tables, const std::function<void()>& work);
-// `stale`: locks do not count.
+// Returns nothing if `work` completed. With `stale`, the locks of transactions are ignored.
 std::optional<Hindrance> read_alone(const Tables& tables, const std::function<void()>& work,
                                     bool stale = false);
 

@@ -1,7 +1,7 @@
 #pragma once
-// Lends the room under the quota of a shared directory to its groups. A group that has credit adds
-// names and bytes by itself. When its credit is too small, a transaction reads the exact sum,
-// decides by that sum, and lends the rest anew. Freed room is lent at that time, too.
+// Divides the unused quota of a shared directory among its groups, as credits. A group with credit
+// adds names and bytes without coordination. When its credit is too small, a transaction checks the
+// exact usage and redistributes the remaining quota, including any space that has been freed.
 
 #include <map>
 #include <vector>
@@ -15,19 +15,19 @@ namespace dogfs::metadata {
 class JointView;
 class Tables;
 
-// What was added, where a sum has grown. The sums of a view may have wrapped around.
+// The increase of each usage counter that has grown. A view's counters may have wrapped around.
 Credit growth_between(const Use& before, const Use& after);
 
-// After an operation on the view: pays for its growth, or lends anew. Throws a Hindrance if it
-// lacks rows.
+// Charges an operation's growth to the quota credits, or redistributes them. Call it after the
+// operation. Throws a Hindrance if the view lacks rows.
 void settle_credits(JointView& view);
 
-// What a group may lend to its halves, by directory. Call it before a split marks directories.
+// The quota credits to divide in a split, by directory. Call it before the split marks directories.
 std::map<InodeId, Credit> credits_to_split(const Tables& tables);
-// Call it after the marks are set.
+// Divides quota credits between the halves of a split. Call it after shared directories are marked.
 void split_credits(Tables& tables, const std::map<InodeId, Credit>& credits, GroupId upper);
 
-// kCorrupt if credits exceed the room under their quota. `joined`: the state of all groups.
+// kCorrupt if credits exceed the unused part of their quota. `joined`: the state of all groups.
 Result<> check_credits(const Tables& joined, const std::map<InodeId, Credit>& totals);
 
 }  // namespace dogfs::metadata

@@ -16,7 +16,7 @@ struct Distribution {
 };
 
 // Throws a Hindrance if an exclusive lock is missing at a participant, or if another transaction's
-// lock in the coordinator's group is in the way.
+// lock in the coordinator's group conflicts.
 Distribution distribute(JointView& view);
 
 }  // namespace dogfs::metadata

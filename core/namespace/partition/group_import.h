@@ -12,13 +12,13 @@
 
 namespace dogfs::metadata {
 
-// Nothing unless the operation has an ImportTarget. BeginImport drops the rows of an earlier try.
-// FinishImport answers StepTaken while a group waits for the root group, and Done once it serves.
-// kPrecondition: the groups have changed, or another import has begun.
+// Returns nothing unless the operation has an ImportTarget. BeginImport drops the rows of an
+// earlier try. FinishImport answers StepTaken while a group waits for the root group, and Done once
+// it serves. kPrecondition: the groups have changed, or another import has begun.
 std::optional<Response> import_into_group(Tables& tables, const EntryContext& entry,
                                           const Operation& operation);
 
-// What the leader of an importing group has to propose. Nothing while the root group imports.
+// The next entry for an importing group's leader to propose; nothing while the root group imports.
 std::optional<FollowImport> next_import_step(const Tables& group, const Tables& root);
 Response apply(Tables& tables, const EntryContext& entry, const FollowImport& operation);
 

@@ -16,8 +16,8 @@ struct Want {
   enum class Kind : uint8_t {
     kRows,   // the first few rows among `keys`
     kScan,   // a page of the rows among `keys`, with the trees below
-    kWrite,  // these keys, exclusively
-    kSum,    // the sum of `directory`
+    kWrite,  // an exclusive lock on `keys`
+    kSum,    // the usage total of `directory`
     kAll,    // the whole group, shared; no row is sent
   };
   SlotRange slots;
@@ -32,21 +32,21 @@ constexpr std::pair<Want::Kind, Want::Kind> choices(Want::Kind) {
   return {Want::Kind::kRows, Want::Kind::kAll};
 }
 
-// The lock by which a writer says that it changes the directory's sum (key::intent).
+// The intent lock that a writer takes to change the directory's usage total (key::intent).
 inline Want want_intent(SlotRange slots, InodeId directory) {
   return {slots, Want::Kind::kRows, KeyInterval::of(key::intent(directory))};
 }
 
 struct Hindrance {
-  bool locked = false;  // by a transaction; otherwise rows of other groups are needed
+  bool locked = false;  // true: a transaction holds a lock; false: other groups' rows are needed
   std::optional<Elsewhere> elsewhere = {};  // another group is the better place for the operation
   std::vector<Want> wants = {};
-  bool changed = false;  // a row is newer than the moment that a read of several groups shows
+  bool changed = false;  // a row changed after the read point of a multi-group read
 };
 
 [[noreturn]] void hinder(Hindrance hindrance);
 
-// Runs `work`, and returns the Hindrance that it throws. Nothing: `work` completed.
+// Runs `work`, and returns the Hindrance that it throws, or nothing if `work` completed.
 template <class Work>
 std::optional<Hindrance> hindrance_of(Work&& work) {
   try {

@@ -16,7 +16,7 @@ namespace dogfs::metadata {
 
 class JointView final : private RowGuard {
  public:
-  // `tables` come from Tables::view_over(), and outlive this.
+  // `tables` come from Tables::view_over(), and must outlive this object.
   JointView(const Sources& sources, Tables& tables);
   JointView(const JointView&) = delete;
   JointView& operator=(const JointView&) = delete;
@@ -26,12 +26,12 @@ class JointView final : private RowGuard {
 
   // The rows that were written, by key, with their former values.
   const std::map<std::string, RowWrite>& former() const { return former_; }
-  // The directories whose sums the operation changed, and what was loaded of a sum.
+  // The directories whose usage the operation changed, and a directory's usage as it was loaded.
   const std::set<InodeId>& counted() const { return counted_; }
   Use loaded_use(InodeId directory) const;
   // Counts the row as written, so that it is sent to the groups that must hold it.
   void touch(const std::string& key) { write(key, {}); }
-  // The row belongs to a directory, a file or a block that this operation made.
+  // Whether the row belongs to a directory, a file or a block that this operation made.
   bool is_fresh(const key::Parsed& key) const;
 
  private:
@@ -57,8 +57,8 @@ class JointView final : private RowGuard {
   std::set<FileHandle> with_facts_;
   std::set<uint64_t> fresh_inodes_;
   std::set<uint64_t> fresh_blocks_;
-  std::vector<BlockId> blocks_of_files_;      // of the files that were loaded
-  std::vector<std::vector<FileHandle>> kin_;  // the hard links, or the spans, of each such file
+  std::vector<BlockId> blocks_of_files_;      // the blocks of all loaded files
+  std::vector<std::vector<FileHandle>> kin_;  // the hard links, or the spans, of each loaded file
   bool has_backlog_ = false;
   bool has_missed_block_ = false;
 };

@@ -1,6 +1,6 @@
 #pragma once
-// Runs a read on what one group holds, as if no other group existed. A listing then gives the
-// group's share of a page, and a sum gives the group's part.
+// Runs a read on the rows of one group, as if no other group existed. A listing or a usage total
+// then gives only that group's partial answer.
 
 #include <functional>
 #include <optional>
@@ -16,24 +16,24 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// Nothing: `work` completed, and all that it read is as it was at the moment.
+// Returns nothing if `work` completed and every row that it read is unchanged since `moment`.
 std::optional<Hindrance> read_own(const Tables& tables, const Moment& moment,
                                   const std::function<void()>& work);
 
-// The groups that have shares of the answer to a listing or a sum.
+// The groups that contribute to the answer of a listing or a usage query.
 struct Spread {
   SlotRange slots;
-  InodeId directory;  // all that is asked for lies below it; 0: it does not exist
+  InodeId directory;  // contains all requested entries; 0: the directory does not exist
   bool operator==(const Spread&) const = default;
 };
 
-// The names of the directories in which all keys with this prefix lie.
+// The names along the path of the directory that contains all keys with this prefix.
 std::vector<std::string> directories_of_prefix(std::string_view prefix);
 bool may_spread(const Query& query);
-// Nothing: the query is not answered from shares. Run it within read_alone(), which may refer it to
-// the group of its directory.
+// Returns nothing if the query needs no partial answers from groups. Call it within read_alone(),
+// which may redirect the query to the group of its directory.
 std::optional<Spread> spread_of(const Tables& tables, const Query& query);
-// Whether this group's share is the whole answer.
+// Whether this group's partial answer is the whole answer.
 bool is_all_here(const Tables& tables, const Spread& spread);
 
 }  // namespace dogfs::metadata

@@ -8,7 +8,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// `view`: the tables of a JointView. If rows are missing, throws one Hindrance with all wants.
+// `view` is the tables of a JointView. Throws one Hindrance that lists all missing rows, if any.
 void read_ahead(const Tables& view, const Operation& operation);
 
 }  // namespace dogfs::metadata

@@ -30,7 +30,7 @@ struct ReadSet {
     auto fields(this auto& self) { return std::tie(self.file, self.pins, self.unsealed_in); }
   };
 
-  SlotRange slots;  // of the participant, which does not split while it has locks
+  SlotRange slots;  // the participant's slots; a group with locks does not split
   LogIndex since;
   uint64_t clock = 0;
   uint64_t order = 0;
@@ -65,17 +65,17 @@ struct Reach {
   uint32_t rows = 0;    // the most rows of one scan
   bool blocks = false;  // also the blocks of the files that a scan meets
   bool whole = false;   // the whole group is locked for reading, so further rows need no log entry
-  bool chains = false;  // every want follows directories with one name, whether shared or not
+  bool chains = false;  // always prefetch along single-entry directories, even if unshared
   auto fields(this auto& self) { return std::tie(self.rows, self.blocks, self.whole, self.chains); }
 };
 
 KeyInterval all_keys();
 
-// The locks that serve these wants in this group.
+// Plans the lock set that satisfies the lock requests `wants` in this group.
 Claim plan_claim(const Tables& tables, const std::vector<Want>& wants, Reach reach);
-// Reads the rows of a claim that is already locked. `applied`: the index of the tables.
+// Reads the rows of a lock set that is already held. `applied` is the tables' applied log index.
 ReadSet gather_read_sets(const Tables& tables, LogIndex applied, LogIndex since, Claim claim);
-// The rows for a read, as they were at the moment. Throws a Hindrance if any is locked or newer.
+// Reads rows as of `moment`, without locking them. Throws a Hindrance if any is locked or newer.
 ReadSet read_without_locks(const Tables& tables, const Moment& moment,
                            const std::vector<Want>& wants, Reach reach);
 ReadSet::Facts facts_of(const Tables& tables, FileHandle file);

@@ -19,15 +19,15 @@ void require_writable(const Tables& tables, const std::vector<KeyInterval>& keys
 void require_sum_readable(const Tables& tables, InodeId directory);
 bool is_sum_locked(const Tables& tables, InodeId directory);
 
-// The moment that a read shows.
+// The point in time whose state a read must return.
 struct Moment {
-  // The group had applied this index before that moment, so what has not changed since is as it was
-  // then. Absent: the moment is now.
+  // An index that the group had applied before the read point, so rows unchanged since this index
+  // are valid for the read. Absent: read the current state.
   std::optional<LogIndex> since = {};
-  bool stale = false;  // any state will do, and locks do not count
+  bool stale = false;  // a stale read: accepts any state and ignores locks
 };
 
-// Like require_readable(), and the rows or the sum must not have changed since the moment.
+// These checks are like require_readable(), and also throw if the data changed after `moment`.
 void require_covered(const Tables& tables, const Moment& moment);
 void require_steady(const Tables& tables, const Moment& moment, std::string_view begin,
                     std::string_view end);

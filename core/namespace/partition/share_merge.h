@@ -1,10 +1,10 @@
 #pragma once
-// ShareMerge: makes one page, or one sum, of the shares of several groups. It says which groups to
-// ask, and asks again where a share ran out before the page was full. The shares must show one
-// moment. Pure; lives within one attempt of a read.
+// ShareMerge: merges the partial answers of several groups into one page or total. It says which
+// groups to ask, and asks again where an answer ran out before the page was full. All answers must
+// have the same read point. Pure; lives within one attempt of a read.
 //
 //   for (auto asks = merge.next(); !asks.empty(); asks = merge.next())
-//     for (each ask) merge.add(ask.source, the share of that group);
+//     for (each ask) merge.add(ask.source, that group's partial answer);
 
 #include <deque>
 #include <optional>
@@ -19,7 +19,7 @@ namespace dogfs::metadata {
 
 class ShareMerge {
  public:
-  // The groups are numbered from 0. The query must be one that may_spread().
+  // The groups are numbered from 0. The query must satisfy may_spread().
   ShareMerge(Query query, size_t sources);
 
   struct Ask {
@@ -27,17 +27,17 @@ class ShareMerge {
     Query query;
     Portion portion;
   };
-  // Empty: the answer is complete.
+  // Returns the next requests to send, or none if the answer is complete.
   std::vector<Ask> next();
   void add(size_t source, Share share);
-  // The source has no share.
+  // Records that this group contributes nothing to the answer.
   void skip(size_t source) { sources_[source].ended = true; }
 
-  // Each of these needs list_joint_key() before the next round.
+  // Returns keys that may span two groups. Each needs list_joint_key() before the next round.
   std::vector<std::string> take_joint_keys();
   void add_joint(Share share);
 
-  // The last name or key that the source was read for. Nothing: it was read to its end.
+  // The last name or key read from this group. Returns nothing if the group was read to its end.
   std::optional<std::string> reach_of(size_t source) const;
   QueryResponse finish() &&;
 
@@ -45,7 +45,7 @@ class ShareMerge {
   enum class Kind : uint8_t { kName, kObject, kStandIn, kPrefix, kUpload };
   struct Item {
     std::string_view key;
-    std::string_view upload;  // its id
+    std::string_view upload;  // the upload id
     Kind kind = Kind::kName;
     Share* share = nullptr;
     size_t index = 0;
@@ -54,14 +54,14 @@ class ShareMerge {
   struct Source {
     Query query;
     Portion portion;
-    // It has given all its items up to here.
+    // The group has returned all its items up to this key and upload id.
     std::string bound_key = {};
     std::string bound_upload = {};
     uint64_t ahead = 0;
     bool ended = false;
   };
 
-  // False: the share is an error or a refusal, and that is the answer.
+  // Returns false if the partial answer is an error or a refusal, which becomes the whole answer.
   bool take_items(Share& share);
   void add_items(const std::vector<Item>& items);
   static std::vector<Item> merged(const std::vector<Item>& one, const std::vector<Item>& other);
@@ -69,7 +69,7 @@ class ShareMerge {
   void note_end(Source& source, const Share& share) const;
   Ask ask(size_t source, size_t limit);
   size_t items_within(const Source& source) const;
-  // How many items fill the page. Nothing: all items so far do not.
+  // Returns how many items fill the page, or nothing if there are too few so far.
   std::optional<size_t> page_size() const;
   Listing names(size_t count);
   KeyListing keys(size_t count);

@@ -1,7 +1,7 @@
 #pragma once
-// A group's share of a listing or a sum. Most shares are the plain answer on the group's own rows
-// (own_view.h). A share of keys also ends early where more keys would probably be wasted, and tells
-// of the keys that the group cannot list by itself.
+// One group's partial answer to a listing or a usage query. Usually it is the plain answer on the
+// group's own rows (own_view.h). A listing of keys also ends early where more keys would probably
+// be wasted, and reports the keys that the group cannot list by itself.
 
 #include <string>
 #include <tuple>
@@ -16,19 +16,19 @@ class Tables;
 
 // How many of a group's keys are asked for, within the query's limit.
 struct Portion {
-  std::string from = {};  // the least key
-  uint32_t usual = 0;     // the share ends after so many entries outside the folder that it follows
-  bool follows = false;   // the first large folder is listed whole; another ends the share
+  std::string from = {};  // the first key to list
+  uint32_t usual = 0;    // stop after this many entries, not counting a folder that is listed whole
+  bool follows = false;  // list the first large folder whole, and stop at the second
   auto fields(this auto& self) { return std::tie(self.from, self.usual, self.follows); }
 };
 
 struct ShareNotes {
-  std::string reached = {};  // not empty: the share ended early, after this key
-  uint64_t ahead = 0;        // an estimate of the keys that follow it in the same folder
+  std::string reached = {};  // if set, the partial answer ended early, after this key
+  uint64_t ahead = 0;        // estimated number of keys after `reached` in the same folder
   std::vector<std::string> markers = {};     // of a listing of versions: see KeyPage
-  std::vector<std::string> joint_keys = {};  // their versions may lie in two groups
-  // The indexes of objects that are shared directories. The group of a directory's names knows
-  // better, if it says anything of that key.
+  std::vector<std::string> joint_keys = {};  // keys whose versions may be in two groups
+  // The indexes of objects that are shared directories. An entry for the same key from the group
+  // that stores the directory's names takes precedence.
   std::vector<uint32_t> stand_ins = {};
   auto fields(this auto& self) {
     return std::tie(self.reached, self.ahead, self.markers, self.joint_keys, self.stand_ins);
@@ -40,7 +40,7 @@ struct Share {
   ShareNotes notes = {};
 };
 
-// Run it within read_own().
+// Lists the keys that this group stores. Call it within read_own().
 KeyListing list_own_keys(const Tables& tables, const ObjectsQuery& query, const Portion& portion,
                          ShareNotes& notes);
 // The versions of one of ShareNotes::joint_keys. `view`: the tables of a JointView.

@@ -30,10 +30,10 @@ class Sources {
   };
   struct Found {
     std::optional<std::string_view> value;
-    std::optional<std::string_view> mark;  // of a directory or a file
+    std::optional<std::string_view> mark;  // the sharing mark of a directory or a file
   };
 
-  // The first two arguments must outlive this object. `moment`: for the rows of `own`.
+  // The first two arguments must outlive this object. `moment` applies to the rows of `own`.
   Sources(const Tables& own, const std::vector<ReadSet>& read_sets, Moment moment = {});
   bool stale() const { return moment_.stale; }
 
@@ -46,7 +46,7 @@ class Sources {
   uint64_t latest_clock() const { return clock_; }
   uint64_t latest_order() const { return order_; }
 
-  // Nothing: the owner has not been asked. `mark`: the key of the row's mark, or empty.
+  // Returns nothing if the row's group has not been asked yet. `mark`: its mark's key, or empty.
   std::optional<Found> find(const std::string& key, const std::string& mark, Slot owner,
                             bool everywhere) const;
   // The least key among `keys` in the groups that overlap `slots`.

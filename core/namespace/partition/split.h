@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 
 class Tables;
 
-using Stripes = std::map<InodeId, SlotRange>;  // of striped directories
+using Stripes = std::map<InodeId, SlotRange>;  // the slots of each striped directory
 
 // kPrecondition, with the reason, if the group cannot be split at this slot now.
 Result<> check_split(const Tables& tables, Slot at);

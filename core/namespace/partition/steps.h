@@ -1,7 +1,6 @@
 #pragma once
 // The log entries that only the leaders of groups propose: the steps of a transaction at a
-// participant, and those of a split. Each is the content of a StepGroup, and does no harm when it
-// is applied twice.
+// participant, and those of a split. Each is the content of a StepGroup, and is idempotent.
 
 #include <string>
 #include <tuple>
@@ -16,10 +15,10 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// Adds to the locks of a transaction. Unfinished: another transaction is in the way.
+// Adds to the locks of a transaction. Answers Unfinished if another transaction's locks conflict.
 struct LockRows {
   TransactionId transaction;
-  SlotRange slots;  // the claim was planned for a group of these slots
+  SlotRange slots;  // the group's slots when the lock set was planned
   Claim claim;
   auto fields(this auto& self) { return std::tie(self.transaction, self.slots, self.claim); }
 };

@@ -17,7 +17,7 @@ namespace dogfs::metadata {
 
 class ImportPlan {
  public:
-  // `cluster`: of the new cluster, as they are now. Errors as for BeginImport; kUnsupported: the
+  // `cluster` has the new cluster's current settings. Errors as for BeginImport; kUnsupported: the
   // cluster's version is too low.
   static Result<ImportPlan> begin(const ClusterSettings& cluster, const BeginImport& exported);
   // Errors as for ImportRows.

@@ -1,6 +1,6 @@
 #pragma once
-// Makes the blocks of TornRows agree with the extents of their files. No shard is deleted for it.
-// Pure functions.
+// Makes the blocks of TornRows agree with the extents of their files. No shard is deleted in the
+// process. Pure functions.
 
 #include <set>
 
@@ -8,12 +8,12 @@
 
 namespace dogfs::metadata {
 
-// Cuts the file before its first extent whose block is not there to be read. False: it was whole.
-// A block that has become garbage, and whose deletion is not ordered yet, is still there.
+// Truncates the file before its first extent whose block is unavailable. Returns false if the file
+// was intact. A garbage block counts as available until its deletion is ordered.
 bool cut_to_whole_blocks(const TornRows& rows, FileHandle file, FileRow& row);
 
-// Derives referrers, garbage and the index of known blocks from the files, which must be whole. A
-// block that no file has loses its row, and its shards stay for a rescue. Returns how many did.
+// Rebuilds referrers, garbage and the deduplication index from the files, which must be intact.
+// Drops the rows of unused blocks, but keeps their shards for a rescue. Returns the number dropped.
 uint64_t mend_blocks(TornRows& rows);
 
 }  // namespace dogfs::metadata

@@ -15,9 +15,9 @@
 namespace dogfs::metadata {
 
 struct Reunion {
-  // With the slots, sessions and clocks that they had, no locks, and a new incarnation.
+  // Each group keeps its slots, sessions and clocks, loses its locks, and gets a new incarnation.
   std::map<GroupId, Tables> groups;
-  std::vector<std::string> changes;  // to names and files, in lines for a person
+  std::vector<std::string> changes;  // human-readable lines on the changes to names and files
 };
 
 // Splits a whole namespace into groups with these slots. The other arguments are split_tables'.

@@ -21,8 +21,8 @@ struct TornRows {
     std::map<FileHandle, FileRow> files;
   };
 
-  Tree tree;    // as the owners of the rows have them
-  Tree copies;  // as other groups have them; used only to complete `tree`
+  Tree tree;    // the rows from the groups that own them
+  Tree copies;  // other groups' copies; used only to complete `tree`
   std::map<BlockId, BlockRow> blocks;
   std::map<std::string, std::string> others;  // all further rows of the namespace, by key
   Stripes stripes;
@@ -33,11 +33,11 @@ struct TornRows {
 // group. kPrecondition: no group has some slot.
 Result<std::vector<SlotRange>> slots_in_force(const std::vector<const Tables*>& groups);
 
-// `groups` are sorted, and own `slots`. Leaves out referrers, and what each group has for itself:
-// its settings, sessions, locks and decisions.
+// `groups` are sorted, and own `slots`. Leaves out referrers, and each group's local state:
+// settings, sessions, locks and decisions.
 TornRows gather_rows(const std::vector<const Tables*>& groups, const std::vector<SlotRange>& slots);
 
-// Has no sums: finish_restore() is still to be called.
+// The returned tables have no usage totals until the caller runs finish_restore().
 Tables tables_of(const TornRows& rows, const SettingsRow& settings);
 
 }  // namespace dogfs::metadata

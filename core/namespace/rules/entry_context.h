@@ -1,6 +1,6 @@
 #pragma once
-// What an operation may know of the log entry that it is applied from. A plain value. Anything else
-// that differs between replicas (clocks, addresses, load) must come in the command or in the state.
+// The properties of its log entry that an operation may use. A plain value. Anything else that
+// differs between replicas (clocks, addresses, load) must come in the command or in the state.
 
 #include "core/base/ids.h"
 #include "core/base/time.h"
@@ -14,7 +14,7 @@ struct EntryContext {
   ClientId client;               // whose session the command came in; 0 for a leader operation
   const Asker* asker = nullptr;  // null: permissions are not checked
   uint64_t holder = 0;           // as Clearance::holder
-  uint64_t order = 0;  // in a partitioned cluster: above that of all entries that this one saw
+  uint64_t order = 0;  // orders entries across groups: above every entry that this entry saw
 };
 
 inline EntryContext context_of(LogIndex index, const Command& command) {

@@ -9,7 +9,7 @@
 
 namespace dogfs::metadata {
 
-// `view` shows the earlier snapshot. A Referral: the position lies in another group.
+// `view` shows the earlier snapshot. Returns a Referral if the cursor is in another group.
 QueryResponse page_of_changes(SnapshotView& view, const SnapshotChangesQuery& query,
                               RowBudget budget);
 

@@ -18,13 +18,13 @@ namespace dogfs::metadata {
 
 class Tables;
 
-// For each group that overlaps `slots`.
+// A request for snapshot rows, sent to each group that overlaps `slots`.
 struct SnapshotWant {
   SnapshotNumber snapshot = 0;  // 0: a row of the present, such as a block
   SlotRange slots;
   KeyInterval keys;
-  uint32_t names = 0;   // so many names among the keys, with their rows; 0: the row `keys.begin`
-  uint32_t levels = 0;  // and the first names of the directories so far below
+  uint32_t names = 0;   // how many names in `keys` to send, with their rows; 0: row `keys.begin`
+  uint32_t levels = 0;  // also send the first names of subdirectories, down to this depth
   auto fields(this auto& self) {
     return std::tie(self.snapshot, self.slots, self.keys, self.names, self.levels);
   }
@@ -46,7 +46,7 @@ struct SnapshotRows {
   SlotRange slots;
   std::vector<Row> rows = {};  // a directory comes with its last_mark()
   std::vector<Scan> scans = {};
-  std::vector<SnapshotWant> left = {};  // the budget did not reach these
+  std::vector<SnapshotWant> left = {};  // requests left unserved when the row budget ran out
   auto fields(this auto& self) { return std::tie(self.slots, self.rows, self.scans, self.left); }
 };
 
@@ -54,7 +54,7 @@ struct SnapshotRows {
 Result<SnapshotRows> rows_for_snapshot_read(const Tables& tables, std::vector<SnapshotWant> wants,
                                             RowBudget budget);
 
-// All that one read has fetched.
+// All snapshot rows that one read has fetched from other groups.
 struct FetchedRows {
   struct Group {
     SlotRange slots;
@@ -66,13 +66,14 @@ struct FetchedRows {
 
   // A split may spread the names of a directory. So everything is dropped if a group has split.
   Group& learn(SlotRange slots);
-  // kCorrupt.
+  // Fails with kCorrupt if the rows are malformed.
   Result<> add(SnapshotRows sent);
   const Group* group_of(Slot slot) const;
 };
 
-// The names among some keys of one directory that a group owns, as of a snapshot. It also stops at
-// the names that came later or belong to other groups, so that the caller can count its work.
+// Iterates over the names among some keys of one directory that a group owns, as of a snapshot. It
+// also stops at the names that came later or belong to other groups, so that the caller can count
+// its work.
 class SnapshotNameCursor {
  public:
   SnapshotNameCursor(const Tables& tables, SnapshotNumber snapshot, const KeyInterval& keys,

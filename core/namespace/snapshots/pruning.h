@@ -1,6 +1,6 @@
 #pragma once
 // OldRowJudge: finds the old rows of a group that no tree snapshot needs. A snapshot needs the rows
-// that lay below its directory at its moment. Lives within one run of a read.
+// that were below its directory when it was taken. Lives within one run of a read.
 
 #include <map>
 #include <optional>
@@ -21,8 +21,8 @@ class OldRowJudge {
   // `root`: a replica of the root group. A snapshot that is not complete there needs every row.
   OldRowJudge(SnapshotSource& source, const Tables& root) : source_(source), root_(root) {}
 
-  // Adds the keys of the unneeded old rows of `from.key`, from `from.number` on. The verdict is
-  // void if the source gets wants.
+  // Adds the keys of the unneeded old rows of `from.key`, from `from.number` on. The result is
+  // invalid if the source then reports missing rows.
   void judge(const OldKey& from, std::vector<std::string>& unneeded);
 
  private:

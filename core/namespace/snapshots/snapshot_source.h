@@ -1,7 +1,7 @@
 #pragma once
 // SnapshotSource: where a read finds the rows of tree snapshots: in its own group, or among the
-// rows that it has fetched. For any other row it notes a want, and throws a Hindrance. The caller
-// fetches the wants and runs the read again. Lives within one run.
+// rows that it has fetched. For any other row it records a request (a want), and throws a
+// Hindrance. The caller fetches the wants and runs the read again. Lives within one run.
 
 #include <cstdint>
 #include <map>
@@ -16,33 +16,33 @@ namespace dogfs::metadata {
 
 class SnapshotSource {
  public:
-  // Both outlive the source.
+  // `own` and `fetched` must outlive this object.
   SnapshotSource(const Tables& own, FetchedRows& fetched);
 
   const Tables& own() const { return own_; }
-  // With snapshot 0, a block, a directory or a name in the root as it is today.
+  // Snapshot 0 reads the current row of a block, of a directory, or of a name in the root.
   OldRow row(SnapshotNumber snapshot, const std::string& key);
-  // Notes the want, and does not throw, except for a name whose directory is wanted.
+  // Like row(), but only records a missing row. It still throws if a name's directory is missing.
   std::optional<OldRow> try_row(SnapshotNumber snapshot, const std::string& key);
-  // Says where the directory's names lie. Null: it is not shared, or did not exist.
+  // The mark that says which slots store the directory's names. Null if unshared or nonexistent.
   const SharedDirectory* mark(SnapshotNumber snapshot, InodeId directory);
 
   struct Name {
     std::string key;
     std::string value;
   };
-  // The first name among these keys of one directory, of those that lie in these slots.
+  // The first name among these keys of one directory, considering only names stored in `slots`.
   std::optional<Name> first_name(SnapshotNumber snapshot, const KeyInterval& keys, SlotRange slots);
 
   // How many names a scan asks for. It grows with each round.
   uint32_t reach() const;
-  // A directory that is fetched brings its first names along.
+  // From now on, fetching a directory also prefetches its first names.
   void descend() { descends_ = true; }
   bool descends() const { return descends_; }
   std::vector<SnapshotWant>& wants() { return wants_; }
 
  private:
-  // The first key from `begin` on of which the group has not told.
+  // The first key from `begin` on that the group's answers have not covered yet.
   static const std::string& unscanned(const FetchedRows::Group* group, SnapshotNumber snapshot,
                                       const std::string& begin);
   void scan_own(SnapshotNumber snapshot, const KeyInterval& keys, Name& least);

@@ -1,8 +1,8 @@
 #pragma once
 // SnapshotView: a state machine that seems to hold the tree of one snapshot, so that the ordinary
-// queries can run on it. It loads each row when a query first uses it. Blocks, keys and servers are
-// those of today. Above the snapshot's directory it shows only the way down, because old rows of
-// other names are not kept. Lives within one run of a read.
+// queries can run on it. It loads each row when a query first uses it. Blocks, keys and servers
+// have their current state. Above the snapshot's directory it shows only the path from the root,
+// because old rows of other names are not kept. Lives within one run of a read.
 
 #include <functional>
 #include <map>
@@ -25,8 +25,8 @@ bool reads_tree(const Query& query);
 
 class SnapshotView final : private RowGuard {
  public:
-  // Runs `read` on a view. If the source then has wants, `read` was cut short. kNotFound: the
-  // snapshot is gone, or lacks a file that was named by its handle. kUnavailable.
+  // Runs `read` on a view. If the source then reports missing rows, `read` was cut short.
+  // kNotFound: the snapshot is gone, or lacks a file that was named by its handle. kUnavailable.
   static Result<> run(SnapshotSource& source, SnapshotNumber snapshot,
                       const std::function<void(SnapshotView&)>& read);
   SnapshotView(const SnapshotView&) = delete;
@@ -36,11 +36,11 @@ class SnapshotView final : private RowGuard {
   SnapshotSource& source() const { return source_; }
   SnapshotNumber snapshot() const { return record_.number; }
 
-  // Call it before a query. If that lists a directory whose names lie in several groups, the view
-  // from then on shows only this group's names there, each with all below it: the group's share.
+  // Call it before a query. If the query lists a directory that is spread over several groups, the
+  // view then shows only this group's names there, with their subtrees: a partial answer.
   std::optional<Spread> focus(const Query& query);
   Share share_of_keys(ObjectsQuery query, const Portion& portion) const;
-  // After a miss: the group that is the better place for the query.
+  // After a read has missed a row: the group that can answer the query more cheaply.
   std::optional<Elsewhere> better_group() const;
 
  private:
@@ -76,12 +76,12 @@ class SnapshotView final : private RowGuard {
   ShownSnapshot shown_;
   std::set<std::string> known_;  // loaded, or known not to exist
   bool has_way_down_ = false;
-  std::map<InodeId, std::vector<std::string>> only_names_;  // that these directories show
+  std::map<InodeId, std::vector<std::string>> only_names_;  // these directories show no other names
   InodeId shared_out_;
   // For reading ahead.
   std::map<InodeId, Scan> scans_;
   size_t names_ahead_ = 0;
-  std::vector<std::string> files_;  // that name several blocks or hard links
+  std::vector<std::string> files_;  // keys of loaded files with several blocks or hard links
 };
 
 }  // namespace dogfs::metadata

@@ -62,9 +62,9 @@ class LocalRows {
   std::optional<SharedFile> shared(FileHandle file) const;
   bool is_shared_directory(const DentryRow& entry) const;
   Marks marks() const;
-  // Each group does its own part of the work on shared directories (kLocalGroupsVersion).
+  // Whether each group does its own part of the work on shared directories (kLocalGroupsVersion).
   bool shares_work() const;
-  // The directory is shared and has a quota, of which the groups hold credits.
+  // Whether the directory is shared and has a quota, of which the groups hold credits.
   bool lends(InodeId directory) const;
   std::optional<DecisionRow> decision(const TransactionId& transaction) const;
   // The stored response to a request that was applied in this group.

@@ -1,7 +1,7 @@
 #pragma once
-// What mounts add to the rows (rules/posix/README.md): the pieces of a file that was written in
-// place, the further members of a file's row, and the times of a directory. Plain values. Members
-// that have their defaults cost no byte.
+// The fields that mounts add to the rows (rules/posix/README.md): the pieces of a file that was
+// written in place, the further members of a file's row, and the times of a directory. Plain
+// values. Members that have their defaults cost no byte.
 
 #include <cstdint>
 #include <optional>
@@ -25,7 +25,7 @@ struct Piece {
   PieceKind kind = PieceKind::kHole;
   uint64_t length = 0;  // plain bytes
   uint64_t content_offset = 0;
-  std::optional<SegmentSlice> sealed = {};  // its stored bytes are encrypted
+  std::optional<SegmentSlice> sealed = {};  // present if the piece is encrypted
   FileHandle span = {};
   uint64_t span_data_bytes = 0;
   uint64_t span_plain_bytes = 0;
@@ -45,7 +45,7 @@ struct Piece {
 struct NamePlace {
   InodeId directory;
   std::string name;
-  bool removed = false;  // it is an entry of the trash, or a noncurrent version
+  bool removed = false;  // the name is a trash entry, or a noncurrent version
   bool operator==(const NamePlace&) const = default;
 };
 
@@ -56,7 +56,7 @@ struct HardLink {
   uint32_t blocks = 0;
   uint64_t length = 0;
   uint64_t data_bytes = 0;
-  std::string target = {};  // of a symbolic link
+  std::string target = {};  // the target of a symbolic link
   bool operator==(const HardLink&) const = default;
 };
 
@@ -72,19 +72,19 @@ struct PosixRow {
   FileType type = FileType::kRegular;
   uint64_t device = 0;
   std::optional<WallTime> changed = {};  // ctime; absent: the modification time
-  std::optional<NamePlace> place = {};   // of a file that was moved, or has several names
+  std::optional<NamePlace> place = {};   // set if the file was moved, or has several names
   std::vector<FileHandle> links = {};    // the rows of the file's hard links
   std::optional<HardLink> link = {};
   uint32_t claims = 0;
   std::vector<FileLock> locks = {};
   std::vector<HeldBytes> held = {};  // sorted by content generation
-  uint64_t writer = 0;               // of a version that is not finished (WriteInode::writer)
-  bool lingers = false;              // it was removed a moment ago, and a mount may have it open
-  uint32_t sharers = 0;              // of a span: the pieces and HeldBytes that name it
+  uint64_t writer = 0;               // the writer of an unfinished version (WriteInode::writer)
+  bool lingers = false;              // the file was just removed, and a mount may have it open
+  uint32_t sharers = 0;              // for a span: how many pieces and HeldBytes refer to it
   // File locks whose leases expired, oldest first. Each stays until a conflicting lock is granted.
   std::vector<FileLock> lapsed_locks = {};
   uint64_t lock_changes = 0;      // tells a mount whether other mounts have used the locks
-  std::string claimed_path = {};  // of a claim, for display
+  std::string claimed_path = {};  // for an open-file lease: the path, for display
 
   bool is_linked() const { return link || !links.empty(); }
   bool operator==(const PosixRow&) const = default;

@@ -11,7 +11,7 @@ namespace dogfs::metadata {
 
 inline constexpr uint64_t kRowsPerTurn = 4096;
 
-// The rows that a server has read.
+// The number of rows that a server has read.
 struct RowCounts {
   uint64_t all = 0;
   uint64_t applying = 0;  // the part that was read while applying log entries

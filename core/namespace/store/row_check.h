@@ -1,6 +1,6 @@
 #pragma once
 // Validates a row from a Raft snapshot, an import or another group before it is stored. Errors are
-// kUnsupported and kCorrupt as for decode(), also for bytes that are no key.
+// kUnsupported and kCorrupt as for decode(), also for a malformed key.
 
 #include <string_view>
 

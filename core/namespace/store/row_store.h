@@ -56,7 +56,7 @@ struct Indexes {
 // The facts that the overlay of a tree snapshot needs beside its rows.
 struct ShownSnapshot {
   std::map<InodeId, std::string> directory_names;  // of the directories that were loaded
-  // The row that a directory of the root has today. Nothing: it has lost that name.
+  // The current row of a top-level directory, or nothing if it no longer has that name.
   std::function<std::optional<DirectoryRow>(std::string_view name, InodeId id)> todays_bucket;
 };
 
@@ -90,7 +90,7 @@ class RowStore {
   void put_directory(InodeId directory, const DirectoryRow& row);
   // Adds the use of the entry to the directory and its ancestors, or subtracts it.
   void count_entry(InodeId directory, std::string_view name, const DentryRow& entry, int sign);
-  // The same for a name that this group owns. `version` as in UsageIndex::account_file().
+  // Like count_entry(), for this group's own name. `version`: see UsageIndex::account_file().
   void count_named(InodeId directory, const DentryRow& entry, int sign,
                    std::optional<bool> version = {});
   // Applies a change of the cluster map, and writes the rows of the changed nodes.
@@ -133,7 +133,7 @@ class RowStore {
   // Null unless the overlay shows a tree snapshot.
   const ShownSnapshot* shown_snapshot() const { return shown_; }
   void show(const ShownSnapshot* shown) { shown_ = shown; }
-  // The guard fills the overlay through these four.
+  // The guard fills the overlay through these four methods.
   void load(const std::string& key, std::string_view value);
   void load_use(InodeId directory, const Use& use) { indexes_.usage.load_use(directory, use); }
   void load_facts(FileHandle file, uint32_t pins, InodeId unsealed_in);

@@ -52,8 +52,8 @@ enum class Tag : char {
 
 enum class OutboxKind : uint8_t {
   kGarbage = 1,     // a block whose shards are to be deleted
-  kRemoveTree = 2,  // a directory taken out of the namespace, not yet taken apart
-  kDropFile = 3,    // a file likewise, with many blocks or in another slot
+  kRemoveTree = 2,  // an unlinked directory whose contents are not yet freed
+  kDropFile = 3,    // an unlinked file that has many blocks, or is in another slot
 };
 
 namespace key {
@@ -68,19 +68,19 @@ std::string known(InodeId directory, const Sha256Digest& digest);
 std::string version_id(InodeId directory, std::string_view name, std::string_view id);
 std::string slot(Slot slot);
 std::string session(ClientId client);
-// Sorts behind its session's key.
+// A result's key sorts after its session's key.
 std::string result(ClientId client, RequestId request);
 std::string outbox(Slot slot, OutboxKind kind, uint64_t id);
 std::string settings();
 std::string node(NodeId node);
-// The row with the empty name counts the changes of the others.
+// The row with the empty name counts the changes to the other trust rows.
 std::string trust(std::string_view name);
 std::string ring_key(uint32_t id);
 
 // The slot in which a client's session and results live.
 Slot session_slot(ClientId client);
 
-// What a key says of itself; nothing for bytes that are no key.
+// The parts of a key. parse() returns nothing for a malformed key.
 struct Parsed {
   uint64_t id = 0;  // directory, home, block, or the slot's id with counter 0
   Tag tag = Tag::kDirectory;
@@ -88,11 +88,11 @@ struct Parsed {
 };
 std::optional<Parsed> parse(std::string_view key);
 std::string of(const Parsed& parsed);
-// Of a key, or of its first nine bytes.
+// Reads the id from a key, or from its first nine bytes.
 uint64_t id_of(std::string_view key);
 inline Tag tag_of(std::string_view key) { return static_cast<Tag>(key[sizeof(uint64_t)]); }
-// Of tails: the file of kFile and kReferrer; kind and id of kOutbox; client and request (0: the
-// session itself) of kSession; the node of kNode; the digest of kKnown.
+// These functions parse a key's tail: the file of kFile and kReferrer; kind and id of kOutbox;
+// client and request (0: the session itself) of kSession; the node of kNode; the digest of kKnown.
 InodeId file_of(std::string_view tail);
 Sha256Digest digest_of(std::string_view tail);
 OutboxKind outbox_kind_of(std::string_view tail);
@@ -102,11 +102,11 @@ RequestId request_of(std::string_view tail);
 
 }  // namespace key
 
-// The tree is being converted (rules/rewriting/conversions.h).
+// Marks a tree that is being converted to its storage policy (rules/rewriting/conversions.h).
 struct TreeConversion {
   uint64_t serial = 0;
   std::optional<uint64_t> bytes_per_second = {};
-  std::vector<SlotRange> done = {};  // ascending, and apart from each other
+  std::vector<SlotRange> done = {};  // the slots already converted; ascending and not adjacent
   bool operator==(const TreeConversion&) const = default;
 };
 
@@ -136,15 +136,15 @@ struct DirectoryRow {
 struct DentryRow {
   EntryKind kind = EntryKind::kDirectory;
   InodeId id;
-  InodeId home;                                   // of a file
-  std::optional<Removal> removed = std::nullopt;  // of what was removed since kOriginsVersion
-  std::optional<WallTime> noncurrent_since = std::nullopt;  // of a version with a hidden name
+  InodeId home;  // files only: the directory in which the file was created
+  std::optional<Removal> removed = std::nullopt;  // set for trash entries, from kOriginsVersion on
+  std::optional<WallTime> noncurrent_since = std::nullopt;  // set for a noncurrent version
   FileHandle file() const { return {home, id}; }
   bool operator==(const DentryRow&) const = default;
 };
 
 enum class FileState : uint8_t {
-  kSpan = 0,       // holds pieces of other files, as long as any names it (posix_rows.h)
+  kSpan = 0,       // holds pieces of other files, while any file refers to it (posix_rows.h)
   kUpload = 1,     // unlinked, held by a lease
   kPublished = 2,  // linked by exactly one dentry
   kDropped = 3,    // unlinked for good, named by an outbox row unless it awaits readers
@@ -152,7 +152,7 @@ enum class FileState : uint8_t {
 
 struct Extent {
   uint64_t file_offset = 0;
-  uint64_t length = 0;  // of an upload: as allocated
+  uint64_t length = 0;  // in an upload: the allocated length
   BlockId block;
   uint64_t block_offset = 0;
   bool operator==(const Extent&) const = default;
@@ -162,46 +162,47 @@ struct FileRow {
   FileState state = FileState::kUpload;
   placement::Policy policy;
   WallTime modified;
-  ClientId client;              // of the lease; 0 when there is none
-  Epoch epoch;                  // likewise
+  ClientId client;              // the lease's holder; 0 without a lease
+  Epoch epoch;                  // the lease's epoch; 0 without a lease
   std::vector<Extent> extents;  // contiguous from where the content ends
-  std::string content;          // the bytes of an inline file; the head of one that was appended to
-  uint64_t changes = 0;         // since it was published
+  std::string content;  // an inline file's bytes, or the inline head of a file that was appended to
+  uint64_t changes = 0;  // number of changes since the file was published
   InodeAttributes attributes;
-  uint32_t appends = 0;      // append blocks that it was given so far: the ordinal of the last one
-  BlockId last_append;       // of those that got any bytes; its row may be gone
-  uint64_t block_bytes = 0;  // most of a block; 0: the cluster's
-  uint32_t cell_bytes = 0;   // of blocks to be made; 0: the cluster's
-  bool pack = false;         // packs.h
-  uint64_t cuts = 0;         // of its end, since it was published: what was put behind differs
-  std::optional<FileHandle> holds = std::nullopt;  // it is a hold on that file (rules/tree/pins.h)
-  bool awaits_readers = false;                     // it is dropped, and held
-  // Of an encrypted file. Its content or extents hold their stored bytes, one behind the other.
+  uint32_t appends = 0;      // number of append blocks so far, and so the last block's ordinal
+  BlockId last_append;       // the last append block that got any bytes; its row may be gone
+  uint64_t block_bytes = 0;  // the maximum block size; 0: the cluster's default
+  uint32_t cell_bytes = 0;   // the cell size of new blocks; 0: the cluster's default
+  bool pack = false;         // the file is a pack (packs.h)
+  uint64_t cuts = 0;         // the content generation: counts truncations since publication
+  // The file that this row pins (rules/tree/pins.h).
+  std::optional<FileHandle> holds = std::nullopt;
+  bool awaits_readers = false;  // the file is dropped, but still pinned
+  // The segments of an encrypted file. `content` or `extents` hold their stored bytes, in order.
   std::vector<Segment> segments = {};
-  // Of a file that was written in place. They say which bytes the content and the extents hold. An
-  // encrypted file then has one empty segment, which names a key.
+  // The pieces of a file that was written in place. They say which bytes the content and the
+  // extents hold. An encrypted file then has one empty segment, which names a key.
   std::vector<Piece> pieces = {};
   PosixRow posix = {};
 
-  // Absent: the row is no lease.
+  // Returns nothing if the row is not a lease.
   std::optional<LeaseKind> lease() const {
     if (state != FileState::kUpload) return std::nullopt;
     if (holds) return epoch == kClaimEpoch ? LeaseKind::kClaim : LeaseKind::kPin;
     return epoch == kCopyEpoch ? LeaseKind::kCopy : LeaseKind::kUpload;
   }
   bool readable() const { return state == FileState::kPublished || awaits_readers; }
-  uint64_t stored_length() const;  // of an upload: as allocated; without a block that is not sealed
-  uint64_t length() const;         // the same, but plain bytes of an encrypted file
+  uint64_t stored_length() const;  // excludes an unsealed block; for an upload: as allocated
+  uint64_t length() const;         // like stored_length(), but in plaintext bytes
   bool is_inline() const { return extents.empty() && !content.empty() && pieces.empty(); }
-  // As a name of the file shows it. The row of a hard link has no bytes of its own.
+  // The length to display. For a hard link, whose row has no bytes, it is the linked file's length.
   uint64_t shown_length() const { return posix.link ? posix.link->length : length(); }
   FileHandle identity(FileHandle own) const { return posix.link ? posix.link->file : own; }
   uint64_t data_bytes() const;   // the length without the holes
   bool has_plain_bytes() const;  // a link's target counts as a name, not as bytes
   uint32_t block_count() const;  // as Attributes::blocks; not 0 for a file in pieces
-  // The spans that its pieces name.
+  // The spans that the file's pieces refer to.
   std::vector<FileHandle> spans() const;
-  // Its last block takes appends, or its length is being found out: that extent has length 0.
+  // Whether the file's last block is open for appends or is being sealed. That extent has length 0.
   bool unsealed() const;
   bool operator==(const FileRow&) const = default;
 };
@@ -209,23 +210,23 @@ struct FileRow {
 enum class BlockState : uint8_t {
   kOpen = 1,       // allocated, nothing known to be durable
   kSealed = 2,     // length and checksums fixed, at least min_shards durable
-  kGarbage = 3,    // nothing refers to it; waits for its grace
+  kGarbage = 3,    // unreferenced, and in its grace period
   kOrdered = 4,    // chunk servers may delete its shards
-  kAppending = 5,  // the last of a file, open for appends
-  kSealing = 6,    // likewise, and its length is being found out
+  kAppending = 5,  // a file's last block, open for appends
+  kSealing = 6,    // an append block whose final length is being determined
 };
 
 struct ShardRow {
   NodeId node;  // 0: unplaced, or (garbage) known to be deleted
   bool durable = false;
-  // Was durable, and its server has found it damaged or missing; of a block that is not sealed: a
-  // replica that was found damaged.
+  // The shard was durable, but its server has found it damaged or missing. In an unsealed block:
+  // the replica was found damaged.
   bool lost = false;
-  uint32_t checksum = 0;  // of a durable or lost shard: what it must be
+  uint32_t checksum = 0;  // the expected checksum of a durable or lost shard
   bool operator==(const ShardRow&) const = default;
 };
 
-// Where the bytes of a log, or of a block that is recoded, are being written to.
+// The target generation and servers of a block that is being converted or recoded.
 struct NextRow {
   Generation generation;
   uint64_t attempt = 0;
@@ -233,7 +234,7 @@ struct NextRow {
   bool operator==(const NextRow&) const = default;
 };
 
-// A generation that is needed no more, until its shards are deleted.
+// An obsolete generation of a block, kept until its shards are deleted.
 struct FormerRow {
   Generation generation;
   bool ordered = false;  // chunk servers may delete its shards
@@ -242,28 +243,28 @@ struct FormerRow {
   bool operator==(const FormerRow&) const = default;
 };
 
-// What a block of appends carries until it is converted and nothing of before is left.
-// Any other block carries it while it is recoded, with ordinal 0 and its old policy as the target.
+// The extra state of an append block, kept until it is converted and its logs are deleted. Other
+// blocks have this state while they are recoded, with ordinal 0 and their old policy as `target`.
 struct AppendRow {
-  FileHandle file;  // that it was made for; of a sealed one others may have it
+  FileHandle file;  // the block's original file; other files may share a sealed block
   uint32_t ordinal = 0;
-  BlockId previous;  // last_append of the file when this was made
+  BlockId previous;  // the file's last_append when this block was created
   uint64_t capacity = 0;
-  placement::Policy target;        // that it is converted to
+  placement::Policy target;        // the storage policy that the block will be converted to
   uint32_t target_cell_bytes = 0;  // as BlockRow::cell_bytes
   Epoch epoch;
-  uint64_t activation = 0;        // of the one life of its primary that may append; 0: none yet
-  bool begun = false;             // every replica has begun its log: there may be records
-  uint64_t claimed = 0;           // of a pack: up to here bytes are, or were, files'
-  std::optional<NextRow> next;    // only of a sealed log
+  uint64_t activation = 0;  // identifies the only run of the primary that may append; 0: none yet
+  bool begun = false;       // every replica has begun its log: there may be records
+  uint64_t claimed = 0;     // in a pack: the end of the bytes that files use, or once used
+  std::optional<NextRow> next;    // set only once the log is sealed
   std::vector<FormerRow> former;  // by generation
   bool is_log(Generation generation) const;
-  // Of a generation that is no log.
+  // The storage policy of a generation that is not an append log.
   placement::Policy policy_of(Generation generation) const;
   bool operator==(const AppendRow&) const = default;
 };
 
-// Append logs are of this one; conversion gives higher ones.
+// The generation of append logs. Conversion creates higher generations.
 inline constexpr Generation kLogGeneration{1};
 
 struct BlockRow {
@@ -271,68 +272,69 @@ struct BlockRow {
   placement::Policy policy;
   Generation generation;
   PlacementVersion placement_version;
-  uint64_t length = 0;           // open: as allocated; unsealed: 0; sealed: of its bytes
-  bool shared = false;           // its referrers are the rows of kReferrer; else one file has it
-  bool pack = false;             // made for a pack, or split by a write: files have parts of it
-  std::vector<ShardRow> shards;  // policy.width() of them
+  uint64_t length = 0;  // the allocated length if open, 0 if unsealed, the real length if sealed
+  bool shared = false;  // kReferrer rows list the block's files; false: it has a single file
+  bool pack = false;    // files use only parts of the block: it is a pack's, or a write split it
+  std::vector<ShardRow> shards;  // has policy.width() elements
   uint32_t cell_bytes = 0;       // unit of striping; 0: the cluster's
   std::optional<AppendRow> append;
-  std::optional<Sha256Digest> digest = std::nullopt;  // of its bytes; of garbage, forgotten
-  InodeId known_in = {};  // the directory that knows it by its digest (KnownRow); 0: none
-  bool disowned = false;  // somebody read bytes that have another digest: none knows it any more
-  bool moved = false;     // of a pack: some of what files had in it was moved to another block
-  // Of stand-in replicas (core/placement/stand_in.h): the storage policy to convert them to.
+  // Covers the block's bytes; cleared for garbage.
+  std::optional<Sha256Digest> digest = std::nullopt;
+  InodeId known_in = {};  // the directory whose deduplication index has the block; 0: none
+  bool disowned = false;  // a reader found a digest mismatch, so the block is never deduplicated
+  bool moved = false;     // in a pack: some files' bytes were moved to another block
+  // For stand-in replicas (core/placement/stand_in.h): the storage policy to convert them to.
   std::optional<placement::Policy> stands_in_for = std::nullopt;
 
   // Not 0: the sealed block has no file, and waits until no tree snapshot needs it. The number
   // differs each time that the block loses its last file.
   uint64_t held_since = 0;
-  // The mark of a conversion. A weaker mark waits until the files from this id on have agreed.
+  // A pending conversion. A weaker policy waits until files from `unchecked_from` on are checked.
   std::optional<placement::Policy> converts_to = std::nullopt;
   std::optional<InodeId> unchecked_from = std::nullopt;
 
   bool is_garbage() const { return state == BlockState::kGarbage || state == BlockState::kOrdered; }
   bool unsealed() const { return state == BlockState::kAppending || state == BlockState::kSealing; }
-  // Its shards are append logs; of a sealed block a durable one holds all its bytes.
+  // Whether the shards are append logs. In a sealed block, each durable log has all the bytes.
   bool has_log() const { return append && append->is_log(generation); }
   bool is_to_be_recoded() const {
     return !has_log() && (converts_to || stands_in_for) && !unchecked_from;
   }
   bool awaits_conversion() const { return has_log() || (append && is_to_be_recoded()); }
-  // The storage policy that it will have without its mark, and with it.
+  // The block's final storage policy without its pending conversion (`converts_to`), and with it.
   placement::Policy unmarked_policy() const;
   placement::Policy destined_policy() const;
-  // The weaker of those two, which a new file of the block can count on.
+  // The weaker of unmarked_policy() and destined_policy(), on which a new referrer can rely.
   placement::Policy assured_policy() const;
-  // Of a pack, and what its files have of it can be moved to another: sealed, converted, and
-  // nothing of before is left.
+  // Whether this is a pack's block whose live bytes can be moved: it is sealed and converted, and
+  // its logs are deleted.
   bool compactable() const { return pack && state == BlockState::kSealed && !append; }
   uint32_t durable_shards() const;
   uint32_t lost_shards() const;
   // Bytes of the shards that are placed, as far as the row knows: each holds a k-th of the block.
   uint64_t placed_bytes() const;
-  // Likewise of the former generations.
+  // Bytes of the placed shards of obsolete generations.
   uint64_t former_bytes() const;
   uint64_t former_shard_bytes(const FormerRow& former) const;
   bool operator==(const BlockRow&) const = default;
 };
 
-// That the file, which was made in `home`, refers to a shared block.
+// Records that a file, which was made in `home`, refers to a shared block.
 struct ReferrerRow {
   InodeId home;
-  uint64_t bytes = 0;  // that it has in a block of a pack; 0 of other blocks
-  // Not 0: a fingerprint of its ranges, which a copy may have too. Equal ranges count once.
+  uint64_t bytes = 0;  // the bytes that the file uses in a pack's block; 0 for other blocks
+  // A fingerprint of the file's ranges, or 0. Equal ranges, as of a copy, count as live only once.
   uint32_t ranges = 0;
   bool operator==(const ReferrerRow&) const = default;
 };
 
-// Under a digest, in a directory: the block with that content, for others to share.
+// An entry of a directory's deduplication index: maps a digest to the block with that content.
 struct KnownRow {
   BlockId block;
   bool operator==(const KnownRow&) const = default;
 };
 
-// Under a key's name and a version id that is not the version's sequence (hidden_names.h).
+// Maps a name and a version id to the version's sequence, if they differ (hidden_names.h).
 struct VersionIdRow {
   uint64_t sequence = 0;
   bool operator==(const VersionIdRow&) const = default;
@@ -341,14 +343,14 @@ struct VersionIdRow {
 struct SessionRow {
   Epoch epoch;
   RequestId acknowledged_below;
-  uint32_t results = 0;  // result rows
+  uint32_t results = 0;  // the number of stored responses
   uint64_t holder = 0;   // as Clearance::holder; 0: it was opened without a key
   bool evicted = false;
   std::optional<MountRow> mount = {};
   bool operator==(const SessionRow&) const = default;
 };
 
-// kGarbage: since, waste, clock. kDropFile: home, waste, clock. kRemoveTree: nothing.
+// Pending cleanup. kGarbage uses since, waste, clock; kDropFile home, waste, clock; others nothing.
 struct OutboxRow {
   LogIndex since;
   InodeId home;
@@ -359,9 +361,9 @@ struct OutboxRow {
 
 // Counters of one slot, from which ids are made.
 struct SlotRow {
-  uint64_t next_inode = 2;  // 1 of slot 0 is the root
+  uint64_t next_inode = 2;  // counter 1 of slot 0 is the root directory
   uint64_t next_block = 1;
-  uint64_t directories_made = 0;  // in directories of this slot; chooses the slot of the next one
+  uint64_t directories_made = 0;  // subdirectories created from this slot; picks the next slot
   bool operator==(const SlotRow&) const = default;
 };
 
@@ -369,14 +371,14 @@ struct SettingsRow {
   ClusterSettings settings;
   uint64_t trash_clock = 0;  // seconds counted while trash, garbage or a retention waited
   bool importing = false;
-  uint64_t imported = 0;       // rows
-  uint64_t checked_steps = 0;  // of the check of those that were imported
+  uint64_t imported = 0;       // rows imported so far
+  uint64_t checked_steps = 0;  // completed steps of the check of the imported rows
   uint64_t next_client = 1;
   uint32_t next_node = 0;
   Incarnation rolled_back_from{};    // as RecordRollback::seen; 0: no rollback is recorded
-  uint32_t former_inline_bytes = 0;  // the largest inline size so far; 0: that is the present one
-  bool serves_mounts = false;        // since EnableMounts
-  // The most that a file may have inline: clients and files outlive a change of the size.
+  uint32_t former_inline_bytes = 0;  // the largest inline size so far; 0: the current size
+  bool serves_mounts = false;        // set by EnableMounts
+  // The largest inline file accepted. Clients and files outlive a reduction of the inline size.
   uint32_t inline_bytes_accepted() const {
     return former_inline_bytes > 0 ? former_inline_bytes : settings.inline_bytes;
   }
@@ -399,7 +401,7 @@ std::string encode(const OutboxRow& row);
 std::string encode(const SlotRow& row);
 std::string encode(const SettingsRow& row);
 
-// kUnsupported for a format this build does not know, kCorrupt for bytes that are no such row.
+// kUnsupported for a format this build does not know, kCorrupt for bytes that do not decode.
 template <class Row>
 Result<Row> decode(std::string_view bytes);
 template <>
@@ -432,18 +434,18 @@ Result<DentryRow> decode_dentry(std::string_view bytes, InodeId directory);
 FileState peek_file_state(std::string_view bytes);
 placement::Policy peek_file_policy(std::string_view bytes);
 bool peek_pin(std::string_view bytes);
-// Likewise whether a dentry names a directory.
+// Whether a dentry names a directory, without decoding the rest.
 bool peek_directory_name(std::string_view bytes);
-// Likewise whether it is a pack, and whether a directory row is that of packs.
+// Whether a file row is a pack, and whether a directory row is /.packs, without decoding the rest.
 bool peek_pack(std::string_view bytes);
 bool peek_packs(std::string_view bytes);
-// Likewise whether a block row has what blocks of appends carry, and whether it is of a pack.
+// A block's state, whether it has an AppendRow, and whether it is a pack's, without full decoding.
 BlockState peek_block_state(std::string_view bytes);
 bool peek_append(std::string_view bytes);
 bool peek_pack_block(std::string_view bytes);
-// False: the block has no mark, and is no stand-in.
+// Returns false only if the block is neither marked for conversion nor a stand-in.
 bool peek_recoding(std::string_view bytes);
-// Of a file row: it has inline bytes and no extent; it was appended to; it was changed at all.
+// Whether a file row has only inline bytes, was appended to, or was changed, without decoding it.
 bool peek_only_inline(std::string_view bytes);
 bool peek_appended(std::string_view bytes);
 bool peek_changed(std::string_view bytes);

@@ -12,7 +12,7 @@
 
 namespace dogfs::metadata {
 
-// Rows were validated when they entered the tree, so a row that does not decode is memory gone bad.
+// Rows were validated when they entered the tree, so a decoding failure means corrupt memory.
 template <class Row>
 Row must_decode(std::string_view bytes) {
   auto row = decode<Row>(bytes);

@@ -88,11 +88,11 @@ class Tables {
   // Whether a directory is implied may change only while it has a name.
   void put(InodeId directory, const DirectoryRow& row) { store_.put_directory(directory, row); }
   void put(InodeId directory, const TimesRow& row);
-  // The row of what gets the name must be there: its use is counted in all directories above. The
+  // The row of the named file or directory must exist: its usage is added to all ancestors. The
   // length of a file with a name changes only by resize().
   void put(InodeId directory, std::string_view name, const DentryRow& row);
   void put(FileHandle file, const FileRow& row);
-  // Of a file that has a name in that directory: its bytes, its lock, its writer, or whether its
+  // Updates a file that has a name in `directory`. Its bytes, its lock, its writer, or whether its
   // last block is sealed, may change.
   void resize(InodeId directory, FileHandle file, const FileRow& row);
   void put(BlockId block, const BlockRow& row);
@@ -108,7 +108,7 @@ class Tables {
   void erase_dentry(InodeId directory, std::string_view name);
   // Erases an existing row of any other kind.
   void erase(const std::string& key);
-  // The following changes of names are recorded there; null ends the recording.
+  // Records all further changes of names in `changes`; null ends the recording.
   void record_names(NameChanges* changes) { name_changes_ = changes; }
 
  private:

@@ -14,7 +14,7 @@ class Inflow {
 
   // `continues`: these bytes belong to a frame that had begun before.
   void add(uint64_t bytes, bool continues, Instant now);
-  // True once for each stretch of time in which frames kept the connection busy.
+  // Returns true once for each period in which frames kept the connection busy.
   bool take_congestion();
 
   uint64_t bytes() const { return bytes_; }
@@ -28,7 +28,7 @@ class Inflow {
   Instant heard_;
   Instant streamed_ = Instant::min();
   uint64_t bytes_ = 0;
-  uint64_t timed_bytes_ = 0;  // that came in timed_
+  uint64_t timed_bytes_ = 0;  // bytes received during timed_
   Duration timed_{};
   Duration busy_{};  // grows inside frames, and shrinks between them
 };

@@ -31,8 +31,8 @@ class RoundTrips {
 
   Duration last_{};
   Duration before_last_{};
-  Duration least_{};         // of this period
-  Duration least_before_{};  // of the period before
+  Duration least_{};         // the shortest sample of the current period
+  Duration least_before_{};  // the shortest sample of the previous period
   Instant period_ends_ = Instant::min();
 };
 

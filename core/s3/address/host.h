@@ -15,16 +15,16 @@ struct Host {
   bool unknown = false;  // the name is no IP address, no domain, and not below a domain
 };
 
-// The longest domain that fits decides, so a domain below another domain is no bucket.
+// The longest matching domain wins, so a domain below another domain is not taken for a bucket.
 Host read_host(std::string_view header, std::span<const std::string> domains);
 
 // The buckets that a client may mean by an unknown host: "a" and "a.b" for "a.b.c".
 std::vector<std::string> possible_buckets(const Host& host);
 
-// `own_names` are names of the gateway that are no --domain; localhost always counts.
+// `own_names` are names of the gateway that are not a --domain; localhost always counts.
 bool is_own_name(const Host& host, std::span<const std::string> own_names);
-// Whether the host is `bucket` in front of such a name. A name with a single dot does not count: a
-// machine called example.org often has its gateway at files.example.org.
+// Whether the host is `bucket` in front of one of `own_names`. A name with a single dot does not
+// count: a machine called example.org often has its gateway at files.example.org.
 bool stands_before_own_name(const Host& host, std::string_view bucket,
                             std::span<const std::string> own_names);
 

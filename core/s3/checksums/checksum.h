@@ -20,7 +20,7 @@ struct ChecksumKind {
   bool operator==(const ChecksumKind&) const = default;
 };
 // Reads the names that clients send, such as "SHA256" and "COMPOSITE". An empty type means the
-// algorithm's default. Nothing: both are empty.
+// algorithm's default. Returns nothing if both are empty.
 Result<std::optional<ChecksumKind>> read_checksum_kind(std::string_view algorithm,
                                                        std::string_view type);
 ChecksumKind usual_kind(Algorithm algorithm);
@@ -31,7 +31,7 @@ std::string_view checksum_type_of(std::string_view value);
 std::string algorithm_name(Algorithm algorithm);    // "CRC32", as in requests and XML
 std::string checksum_element(Algorithm algorithm);  // "ChecksumCRC32"
 std::string checksum_header(Algorithm algorithm);   // "x-amz-checksum-crc32"
-// kInvalidRequest, with a message that lists the supported algorithms.
+// An unknown name gives kInvalidRequest, with a message that lists the supported algorithms.
 Result<Algorithm> read_algorithm(std::string_view name);
 
 class JoinedChecksum {
@@ -44,8 +44,8 @@ class JoinedChecksum {
 
  private:
   const ChecksumKind kind_;
-  const std::unique_ptr<Digest> digest_;  // of the checksums
-  uint64_t crc_ = 0;                      // of the bytes
+  const std::unique_ptr<Digest> digest_;  // COMPOSITE: the digest of the parts' checksums
+  uint64_t crc_ = 0;                      // FULL_OBJECT: the combined CRC of all bytes
   size_t width_ = 0;
   size_t parts_ = 0;
 };

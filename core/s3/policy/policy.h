@@ -29,7 +29,7 @@ struct PolicyQuestion {
   std::string user;      // the caller's name; empty: anonymous
   std::string user_id;   // as in grants
   PolicyFacts facts;
-  // If set, it hears how much of `resource` a ruling has read (PolicyEvaluation::note_read).
+  // If set, it is told how many bytes of `resource` were matched (PolicyEvaluation::note_read).
   std::function<void(size_t bytes)> resource_read = {};
 };
 
@@ -66,7 +66,7 @@ class Policy {
 
   // The name of a stored policy, or of its bucket.
   const std::string& name() const;
-  // Why the policy would be refused now; empty: it would not.
+  // Why this stored policy would be refused if it were submitted now; empty if it is valid.
   const std::string& flaw() const;
   const std::vector<NamedPrincipal>& principals() const;
 

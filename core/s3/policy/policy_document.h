@@ -47,7 +47,7 @@ struct PolicyDocument {
   std::string flaw = {};  // the first flaw, with its place
 };
 
-// `name`: of the policy, or of its bucket.
+// `name` is the policy's name, or the bucket's name for a bucket policy.
 PolicyDocument read_policy_document(std::string_view json, std::string name, bool of_bucket);
 
 }  // namespace dogfs::s3

@@ -20,7 +20,8 @@ struct ConditionKey {
   std::string_view name;  // in lower case; the name of a tag follows a final slash
   KeyType type = KeyType::kText;
   KeyScope scope = KeyScope::kAll;
-  bool limits_public = false;  // fixed values of it make a statement non-public
+  // A condition with fixed values of this key makes a statement non-public.
+  bool limits_public = false;
 };
 
 std::span<const ConditionKey> condition_keys();

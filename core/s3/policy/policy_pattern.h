@@ -27,7 +27,7 @@ constexpr Match negated_if(bool negate, Match match) {
   return negate && match != Match::kUnknown ? match_if(match == Match::kNo) : match;
 }
 
-// For one policy and one request. A step is about one comparison of two characters.
+// The work limit for one policy and one request. A step is about one character comparison.
 inline constexpr size_t kPolicyStepsMax = 250'000;
 
 // One evaluation of a policy: the facts, and the steps that are left. The facts outlive it.
@@ -37,13 +37,13 @@ class PolicyEvaluation {
 
   // Uses up steps. False: too few were left.
   bool spend(size_t steps);
-  // Nothing: the steps ran out.
+  // Returns the request's values for the condition key, or nothing if the step limit is reached.
   std::optional<std::vector<std::string>> values(std::string_view key);
 
-  // A match has read so many first bytes of its text. Unless they are the whole text, each longer
-  // text with these bytes gets the same result in the same steps.
+  // Records that a match has read the first `bytes` bytes of its text. Unless they are the whole
+  // text, each longer text with these bytes gets the same result in the same steps.
   void note_read(size_t bytes) { bytes_read_ = std::max(bytes_read_, bytes); }
-  // The most since the last call.
+  // Returns the largest value given to note_read() since the last call.
   size_t take_bytes_read() { return std::exchange(bytes_read_, 0); }
 
  private:
@@ -60,7 +60,7 @@ class PolicyPattern {
     std::optional<std::string> otherwise;  // ${key, 'default'}
   };
 
-  // A dollar sign is an ordinary character.
+  // A pattern without variables, in which a dollar sign is an ordinary character.
   PolicyPattern(std::string_view text, Kind kind);
   // kMalformedPolicy: a variable is unknown or malformed.
   static Result<PolicyPattern> with_variables(std::string_view text, Kind kind);
@@ -69,7 +69,7 @@ class PolicyPattern {
   Match matches(std::string_view text, PolicyEvaluation& evaluation) const;
   // For short texts, and a pattern without variables.
   bool matches(std::string_view text) const;
-  // The text that a pattern of kExact stands for. Nothing: a variable has no value.
+  // The text that a pattern of kExact stands for, or nothing if a variable has no value.
   std::optional<std::string> text(PolicyEvaluation& evaluation) const;
 
   // Whether the pattern has neither wildcards nor variables.

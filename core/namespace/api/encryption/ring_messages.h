@@ -50,7 +50,7 @@ struct ChangeKeyRing {
   bool operator==(const ChangeKeyRing&) const = default;
 };
 
-// Reads the ring, and prepares a ChangeKeyRing that the asker may then send. The query itself
+// Reads the ring, and prepares a ChangeKeyRing that the caller may then send. The query itself
 // changes nothing.
 struct KeyRingQuery {
   std::string add = {};  // the change adds a new key of this name

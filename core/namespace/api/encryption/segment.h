@@ -17,7 +17,7 @@ inline constexpr uint64_t kSegmentHeaderBytes = 56;
 inline constexpr uint64_t kPlainFrameBytes = uint64_t{32} * 1024;
 inline constexpr uint64_t kFrameTagBytes = 16;
 inline constexpr uint64_t kStoredFrameBytes = kPlainFrameBytes + kFrameTagBytes;
-inline constexpr size_t kSegmentsMax = 16'384;  // of a file
+inline constexpr size_t kSegmentsMax = 16'384;  // per file
 inline constexpr size_t kSegmentsPerLocation = 1024;
 
 // Names the data key of a segment. The key follows from the seed and a key of the ring, or from the
@@ -43,7 +43,7 @@ constexpr uint64_t stored_bytes_of(uint64_t plain_bytes) {
   return kSegmentHeaderBytes + plain_bytes + frame_count(plain_bytes) * kFrameTagBytes;
 }
 
-// The inverse of stored_bytes_of(). Nothing: no segment has that size.
+// The inverse of stored_bytes_of(). Returns nothing if no segment has that size.
 constexpr std::optional<uint64_t> plain_bytes_of(uint64_t stored_bytes) {
   const uint64_t body = stored_bytes - std::min(stored_bytes, kSegmentHeaderBytes);
   const uint64_t tags = (body + kStoredFrameBytes - 1) / kStoredFrameBytes * kFrameTagBytes;
@@ -68,13 +68,13 @@ struct Segment {
   bool operator==(const Segment&) const = default;
 };
 
-// The plain bytes of a segment from `start` on, as far as the piece of a file goes that has them.
+// The part of a segment's plaintext that one piece of a file uses, beginning at `start`.
 struct SegmentSlice {
   KeyReference key;
   uint64_t start = 0;
   uint64_t written = 0;  // as in Segment
 
-  // Where the frames of the first `length` bytes lie in the stored segment. Only a slice that
+  // Where the frames of the first `length` bytes are in the stored segment. Only a slice that
   // begins the segment has its header.
   uint64_t stored_begin() const {
     return start == 0 ? 0 : kSegmentHeaderBytes + start / kPlainFrameBytes * kStoredFrameBytes;
@@ -105,7 +105,7 @@ struct LocatedSegment {
   bool operator==(const LocatedSegment&) const = default;
 };
 
-// How a file is encrypted, as its first segment says.
+// How a file is encrypted, according to its first segment.
 struct FileEncryption {
   KeyReference key;
   std::string key_name;  // in the ring; empty for a customer's key

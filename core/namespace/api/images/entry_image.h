@@ -1,7 +1,8 @@
 #pragma once
-// Images: all that the metadata know of a file, a version or a directory, free of ids and blocks.
-// A backup reads images, and a restore writes them (rules/images/README.md). Plain values, from
-// cluster version 18 on. Backups store an EntryImage as it travels, so its fields never change.
+// Images: the complete metadata of a file, a version or a directory, free of ids and blocks. A
+// backup reads images, and a restore writes them (rules/images/README.md). Plain values, from
+// cluster version 18 on. Backups store an EntryImage in its wire format, so its fields never
+// change.
 
 #include <cstdint>
 #include <optional>
@@ -16,7 +17,7 @@
 
 namespace dogfs::metadata {
 
-inline constexpr size_t kImageHolesMax = 50'000;  // they have to fit a log entry
+inline constexpr size_t kImageHolesMax = 50'000;  // the holes must fit in a log entry
 inline constexpr size_t kFingerprintBytesMax = 32;
 
 struct EntryImage {
@@ -80,14 +81,14 @@ struct ImageQuery {
 struct ImageFound {
   std::string name = {};
   uint64_t sequence = 0;  // not 0: a noncurrent version or a delete marker
-  bool dormant = false;   // a directory that holds nothing but such versions
+  bool dormant = false;   // a directory that holds only noncurrent versions or delete markers
   EntryImage image = {};
   FileHandle file = {};   // the same for all hard links
   uint64_t contents = 0;  // as in FileLocation
   uint32_t more_names = 0;
   bool has_holes = false;
-  bool partial = false;          // in a listing: an ImageQuery tells more
-  std::string fingerprint = {};  // as a restore has left it, while the file has the same bytes
+  bool partial = false;          // abridged in a listing; an ImageQuery returns the full image
+  std::string fingerprint = {};  // set by a restore; kept until the file's content changes
   void describe(auto& fields) {
     fields(1, "name", name, limits::kNameBytesMax);
     fields(2, "sequence", sequence);
@@ -103,7 +104,7 @@ struct ImageFound {
   bool operator==(const ImageFound&) const = default;
 };
 
-// How a restored file meets the versions that its key has.
+// How a restored file is combined with the existing versions of its key.
 enum class RestoreMode : uint8_t {
   kAsPut = 0,   // as kAdd, and the bucket gives a missing version id and its default retention
   kAdd = 1,     // no version is removed; a current version whose id is taken gets a new id
@@ -131,7 +132,7 @@ struct RestoreEntry {
   RestoreStep step = RestoreStep::kWrite;
   RestoreMode mode = RestoreMode::kAsPut;
   EntryImage image = {};
-  std::string fingerprint = {};  // the sender's name for the file's bytes; printable
+  std::string fingerprint = {};  // the sender's printable identifier of the file's content
   FileHandle donor = {};
   std::string linked_path = {};
   void describe(auto& fields) {

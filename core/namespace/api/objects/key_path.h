@@ -20,7 +20,7 @@ inline constexpr std::string_view kReservedName = "%s3-";
 inline constexpr std::string_view kUploads = "%s3-uploads";
 // In a bucket, below kObjectRowsVersion: the noncurrent versions of its objects.
 inline constexpr std::string_view kOldVersions = "%s3-versions";
-// An object whose key is also the path of a directory lies in that directory, under this name.
+// An object whose key is also the path of a directory is stored in that directory, under this name.
 inline constexpr std::string_view kOwnObject = "%s3-own";
 // The prefix of a key's last piece. Alone, it names the object whose key ends with a slash.
 inline constexpr std::string_view kLastPiece = "%s3-key:";
@@ -34,14 +34,14 @@ inline constexpr size_t kPieceBytesMin = kPieceBytesMax - 3;  // of all pieces b
 Result<std::vector<std::string>> names_of_key(std::string_view key);
 // "/photos/a/b.txt"; errors as of names_of_key().
 Result<std::string> path_of_key(std::string_view bucket, std::string_view key);
-// The key whose object a path names, also as kOwnObject. Nothing: the path lies in no bucket, or no
-// key leads to it.
+// The key whose object a path names, also as kOwnObject. key_of_path() returns nothing if the path
+// is in no bucket, or no key leads to it.
 struct BucketKey {
   std::string bucket;
   std::string key;
 };
 std::optional<BucketKey> key_of_path(std::string_view path);
-// The same key, if it is simply the end of the path, as most keys are. The path must be valid.
+// Returns the object's key if it is a plain suffix of the valid `path`, as most keys are.
 std::optional<std::string_view> plain_key_of(std::string_view path);
 // Every top-level directory is a bucket, unless its name begins with a dot.
 inline bool may_be_bucket(std::string_view name) { return !name.starts_with('.'); }

@@ -17,10 +17,10 @@ using Labels = std::vector<Label>;
 // Labels of objects. The cluster writes the first two.
 inline constexpr std::string_view kVersionLabel = "s3.version";  // absent: the null version
 inline constexpr std::string_view kMarkerLabel = "s3.marker";    // marks a delete marker
-inline constexpr std::string_view kAclLabel = "s3.acl";          // of buckets and uploads, too
+inline constexpr std::string_view kAclLabel = "s3.acl";          // also set on buckets and uploads
 inline constexpr std::string_view kPartsLabel = "s3.parts";      // sizes and checksums of the parts
 inline constexpr std::string_view kUploadLabel = "s3.upload";    // the id of its multipart upload
-inline constexpr std::string_view kEtagLabel = "etag";           // a header
+inline constexpr std::string_view kEtagLabel = "etag";           // has LabelKind::kHeader
 inline constexpr std::string_view kChecksumHeader = "x-amz-checksum-";  // a prefix of header names
 
 // The version id of the delete marker that the upgrade adds to a key whose file was removed without
@@ -49,7 +49,7 @@ inline constexpr std::string_view kOwnershipLabel = "s3.ownership";
 inline constexpr std::string_view kImpliedLabel = "s3.implied";
 inline constexpr std::string_view kOwnLabel = "s3.own";
 
-// A bucket that once kept versions can only suspend that.
+// Once versioning has been enabled on a bucket, it can only be suspended.
 enum class Versioning : uint8_t { kNever, kEnabled, kSuspended };
 Versioning versioning_of(const Labels& bucket);
 

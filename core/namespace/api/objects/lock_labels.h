@@ -20,7 +20,7 @@ inline constexpr std::string_view kRetentionLabel = "s3.retention";   // a Reten
 // A governance retention can be bypassed, a compliance retention cannot.
 enum class RetentionMode : uint8_t { kNone, kGovernance, kCompliance };
 std::string_view retention_mode_name(RetentionMode mode);  // "GOVERNANCE"
-// kNone for any other word.
+// Returns kNone for an unknown name.
 RetentionMode parse_retention_mode(std::string_view name);
 
 // "COMPLIANCE 1893456000 1798000000 0". Times are seconds since 1970.
@@ -31,7 +31,7 @@ struct RetentionRequest {
   bool bypass = false;   // a governance retention may be weakened
   Label label() const;
 };
-// Nothing: the labels have no request, or a malformed request.
+// Returns nothing if the labels have no request, or a malformed request.
 std::optional<RetentionRequest> retention_request_of(const std::vector<Label>& labels);
 
 // "COMPLIANCE 1893456000 000095456000 0".

@@ -47,16 +47,16 @@ struct ObjectVersion {
   std::string version;  // kNullVersion for an object that was stored without versioning
   bool latest = false;
   bool delete_marker = false;
-  FileHandle file;  // without a home for a directory, which is the object "name/"
+  FileHandle file;  // has no home if the object is a directory (the key "name/")
   uint64_t changes = 0;
   uint64_t length = 0;
   WallTime modified;
   std::optional<WallTime> noncurrent_since;
   std::string etag;  // without quotes
-  // The object continues in an open block, which `length` and `etag` leave out. Client adds it.
+  // The object ends in an open block that `length` and `etag` omit. Client corrects both fields.
   bool appending = false;
   std::vector<Label> labels;
-  std::string path;  // of its file, if that has a path; empty in listings
+  std::string path;  // path of the version's file, if any; empty in listings
   std::optional<FileEncryption> encryption = {};
 
   FileVersion file_version() const { return {file.file, changes}; }
@@ -84,8 +84,8 @@ struct ObjectVersion {
 struct WantedBytes {
   uint64_t offset = 0;
   uint64_t length = UINT64_MAX;
-  bool at_end = false;                  // the last `length` bytes, whatever the offset says
-  Reading reading = Reading::kUnaware;  // Client sets it
+  bool at_end = false;                  // read the last `length` bytes, and ignore `offset`
+  Reading reading = Reading::kUnaware;  // set by Client, not by its callers
   void describe(auto& fields) {
     fields(1, "offset", offset);
     fields(2, "length", length);
@@ -111,7 +111,7 @@ struct ObjectQuery {
 struct ObjectFound {
   ObjectOutcome outcome = ObjectOutcome::kDone;
   std::optional<ObjectVersion> object = {};  // absent: no such version exists
-  // Locates ObjectQuery::locate. Absent for an object that is appended to, and from older leaders.
+  // The location of the requested bytes. Absent during appends, and in answers of older leaders.
   std::optional<FileLocation> location = {};
   void describe(auto& fields) {
     fields(1, "outcome", outcome);
@@ -140,7 +140,7 @@ struct KeyRange {
   bool operator==(const KeyRange&) const = default;
 };
 
-// Objects come with their ACL, checksum and storage class as labels.
+// Lists a bucket's objects. Each has its ACL, checksum and storage class as labels.
 struct ObjectsQuery {
   BucketName bucket;
   KeyRange range;
@@ -222,7 +222,7 @@ struct UploadedPart {
   uint32_t blocks = 0;
   WallTime modified;
   std::string etag;
-  std::vector<Label> labels;  // its checksum
+  std::vector<Label> labels;  // the part's checksum
   std::optional<FileEncryption> encryption = {};
   void describe(auto& fields) {
     fields(1, "number", number);

@@ -3,7 +3,7 @@
 // block's states, in order:
 //   appending   open: its primary, the server of shard 0, takes records
 //   sealing     the epoch was raised: nobody appends any more, the length is being determined
-//   sealed log  the length is fixed; the bytes lie in append logs (generation 1) on its holders
+//   sealed log  the length is fixed; the bytes are in append logs (generation 1) on its holders
 //   sealed      converted: an ordinary block of the file's policy, of a higher generation
 // OpenAppend comes in a client's session. The other operations have no session, and anybody may
 // send or repeat them: each checks the state that it was sent for, and is idempotent.
@@ -35,7 +35,7 @@ inline constexpr size_t append_seal_quorum(size_t replicas) {
 struct OpenAppend {
   std::string path;
   bool create = false;                      // make an empty file when there is none
-  std::optional<placement::Policy> policy;  // for a new file; absent: its directory's
+  std::optional<placement::Policy> policy;  // for a new file; absent: the directory's policy
   InodeAttributes attributes;               // for a new file
   std::vector<NodeId> avoid;  // servers the sender cannot reach; at most limits::kShardsMax
   // The sender has appended to this file before. Else the file becomes a new version, if its bucket
@@ -63,7 +63,7 @@ struct ActivateAppend {
   Epoch epoch;
   NodeId node;              // the sender
   uint64_t activation = 0;  // random, not 0: identifies one run of the primary
-  bool begun = false;       // from now on, a replica without a log has lost it
+  bool begun = false;       // from now on, a missing log on a replica counts as lost data
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "block", block);
@@ -99,7 +99,7 @@ struct BeginSeal {
 struct FixAppend {
   FileHandle file;
   BlockId block;
-  Epoch epoch;  // as SealBegun said
+  Epoch epoch;  // the epoch from SealBegun
   uint64_t length = 0;
   std::vector<uint32_t> holders;  // indexes of shards, ascending
   void describe(auto& fields) {
@@ -121,7 +121,7 @@ struct FixAppend {
 // Answer: ConversionBegun.
 struct BeginConversion {
   BlockId block;
-  Generation generation;      // of the log
+  Generation generation;      // the generation of the append log
   uint64_t attempt = 0;       // random, not 0
   std::vector<NodeId> avoid;  // as in OpenAppend
   void describe(auto& fields) {
@@ -138,7 +138,7 @@ struct BeginConversion {
 // kPrecondition and deletes nothing. kNotFound: the block is gone.
 struct CommitConversion {
   BlockId block;
-  Generation generation;  // as ConversionBegun said
+  Generation generation;  // the generation from ConversionBegun
   std::vector<DurableShard> shards;
   void describe(auto& fields) {
     fields(1, "block", block);

@@ -12,7 +12,7 @@
 
 namespace dogfs::metadata {
 
-// Takes removed trees and files apart: at most `limit` entries and blocks in one step.
+// Frees the contents of removed trees and files: at most `limit` entries and blocks per step.
 struct RemoveStep {
   uint32_t limit = 0;
   void describe(auto& fields) { fields(1, "limit", limit); }
@@ -62,7 +62,7 @@ struct ShardVerdict {
   uint32_t index = 0;
   Generation generation;
   bool sound = false;     // false: the shard is damaged or missing
-  uint32_t checksum = 0;  // of a sound shard
+  uint32_t checksum = 0;  // set only for an intact shard
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "shard", index);
@@ -73,11 +73,11 @@ struct ShardVerdict {
   bool operator==(const ShardVerdict&) const = default;
 };
 
-// Records verdicts on shards that their rows place on `node`. A shard that is not sound, or whose
-// checksum differs from its row's, is lost: it does not count as durable, and readers avoid it
-// while they have other shards. A lost shard that proves sound is durable again. A replica of an
-// append log is lost for good, even while the block is unsealed. Verdicts that fit no row do
-// nothing.
+// Records the results of checks of shards that their rows place on `node`. A shard that is damaged,
+// or whose checksum differs from its row's, is lost: it does not count as durable, and readers
+// avoid it while they have other shards. A lost shard that proves intact is durable again. A
+// replica of an append log is lost for good, even while the block is unsealed. Results that match
+// no row do nothing.
 struct JudgeShards {
   NodeId node;
   std::vector<ShardVerdict> shards;  // at most limits::kVerdictsPerEntry
@@ -94,7 +94,7 @@ struct JudgeShards {
 // nothing if the row has another digest, or is gone.
 struct DisownBlock {
   BlockId block;
-  Sha256Digest digest;  // as the row has it
+  Sha256Digest digest;  // the digest stored in the block's row
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "digest", digest);

@@ -25,9 +25,9 @@ struct DurableShard {
 struct PlacedShard {
   uint32_t index = 0;
   NodeId node;
-  std::string address;  // as the cluster map has it when the answer is given
+  std::string address;  // taken from the cluster map at the time of the answer
   std::string name{};   // the server's name, for messages; older leaders send none
-  // The leader adds these for users, outside the state machine (nodes/capability).
+  // The leader sets the next two fields for users, outside the state machine (nodes/capability).
   std::string capability{};
   std::string ticket{};  // lets an upload get a new capability from the leader
   void describe(auto& fields) {
@@ -57,7 +57,7 @@ struct PlacedBlock {
   bool operator==(const PlacedBlock&) const = default;
 };
 
-// A generation of a block that its row needs no more.
+// Identifies an obsolete generation of a block.
 struct FormerName {
   BlockId block;
   Generation generation;

@@ -22,12 +22,12 @@ inline constexpr uint32_t kLatestClusterVersion = 18;
 // The first entry of a new cluster. kExists: the cluster was already created with another id.
 struct CreateCluster {
   ClusterId cluster;
-  placement::Policy policy;  // of directories that set none
+  placement::Policy policy;  // the default for directories without a storage policy
   uint64_t block_bytes = 0;
   uint32_t cell_bytes = 0;  // unit of striping; never changes in the life of a cluster
   // Files up to this length are stored in their inode; 0: only empty files.
   uint32_t inline_bytes = 0;
-  uint32_t version = kLatestClusterVersion;  // the newest that the creating build knows
+  uint32_t version = kLatestClusterVersion;  // the creating build's newest cluster version
   void describe(auto& fields) {
     fields(1, "cluster", cluster);
     fields(2, "policy", policy);
@@ -64,7 +64,7 @@ struct RegisterNode {
   // The newest cluster version that the server's build understands. 0: unknown, as when a leader
   // registers another server.
   uint32_t newest_version = kLatestClusterVersion;
-  std::vector<placement::DirectoryStart> starts{};  // of a chunk server
+  std::vector<placement::DirectoryStart> starts{};  // chunk servers only: start counts by directory
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "kind", kind);
@@ -86,7 +86,7 @@ struct SetNodeState {
   placement::NodeState state = placement::NodeState::kLive;
   // kPrecondition when the node changed after this version (it came back meanwhile); 0: any.
   MapVersion seen;
-  std::optional<placement::Slowness> slow = {};  // absent: as it is
+  std::optional<placement::Slowness> slow = {};  // absent: unchanged
   void describe(auto& fields) {
     fields(1, "node", node);
     fields(2, "state", state);
@@ -167,7 +167,7 @@ struct ExpireSession {
   bool operator==(const ExpireSession&) const = default;
 };
 
-// Sets how long removed entries can be restored. Until then they lie below /.trash, and no longer
+// Sets how long removed entries can be restored. Until then they stay below /.trash, and no longer
 // count for their quotas. 0 turns the trash off, and its content is soon removed.
 struct SetTrash {
   uint64_t seconds = 0;
@@ -214,7 +214,7 @@ struct AdvanceTrash {
 struct ImportTarget {
   uint32_t first_slot = 0;
   uint32_t last_slot = 0;
-  Incarnation incarnation;  // that the import gives the cluster; tells it from other imports
+  Incarnation incarnation;  // the cluster's incarnation after the import; identifies this import
   void describe(auto& fields) {
     fields(1, "first_slot", first_slot);
     fields(2, "last_slot", last_slot);
@@ -283,7 +283,7 @@ struct ImportRows {
 };
 
 // Checks the next part of the imported rows. StepTaken: more is left, so send this again. Done: the
-// namespace is sound, and is served from here on. kCorrupt: it is not sound, and the import stays
+// namespace is valid, and is served from here on. kCorrupt: it is invalid, and the import stays
 // open.
 struct FinishImport {
   uint64_t rows = 0;  // the total number of imported rows
@@ -299,7 +299,7 @@ struct FinishImport {
 // the root group's map, and with the last of them the group begins to serve.
 struct FollowImport {
   Incarnation incarnation;         // of the root group
-  std::vector<std::string> nodes;  // their rows, the oldest change first
+  std::vector<std::string> nodes;  // the servers' rows, oldest change first
   bool last = false;
   void describe(auto& fields) {
     fields(1, "incarnation", incarnation);

@@ -1,7 +1,7 @@
 #pragma once
 // Operations on names, and on the attributes of directories and files. Plain values that come in a
 // client's session. Paths are absolute and normalised (api/path.h). Permissions are checked when
-// the command names an asker.
+// the command names a caller.
 
 #include <cstdint>
 #include <optional>
@@ -35,9 +35,10 @@ struct MakeDirectory {
 struct Rename {
   std::string from;
   std::string to;
-  bool no_replace = false;                  // kExists when anything is there
-  std::optional<FileVersion> version = {};  // that the file at `to` must have; else kPrecondition
-  std::optional<Keep> keep = {};            // keeps the replaced file as a version
+  bool no_replace = false;  // fail with kExists if `to` exists
+  // kPrecondition unless the file at `to` has this version.
+  std::optional<FileVersion> version = {};
+  std::optional<Keep> keep = {};  // keeps the replaced file as a version
   void describe(auto& fields) {
     fields(1, "from", from, limits::kPathBytesMax);
     fields(2, "to", to, limits::kPathBytesMax);
@@ -66,7 +67,7 @@ struct Remove {
   bool operator==(const Remove&) const = default;
 };
 
-// Sets a directory's quota. If the directory already holds more, it only cannot grow.
+// Sets a directory's quota. A directory that is already over it keeps its files, but cannot grow.
 struct SetQuota {
   std::string path;
   Quota quota;
@@ -113,7 +114,7 @@ struct LabelChange {
 // Changes the attributes of a file or directory atomically. Absent members stay unchanged.
 struct SetAttributes {
   std::string path;
-  std::optional<FileVersion> version;  // refused with kPrecondition unless the file has it
+  std::optional<FileVersion> version;  // kPrecondition unless the file has this version
   std::optional<std::string> owner;    // "": no owner
   std::optional<std::string> group;
   std::optional<uint16_t> mode;

@@ -29,13 +29,13 @@ namespace dogfs::metadata {
 // Makes an unlinked file in the directory of `path`, with a lease for the asking client.
 struct StartUpload {
   std::string path;
-  std::optional<placement::Policy> policy;  // instead of the directory's
+  std::optional<placement::Policy> policy;  // overrides the directory's storage policy
   bool overwrite = true;                    // false: refuse now when the file exists
-  uint64_t block_bytes = 0;                 // 0: the directory's
-  uint32_t cell_bytes = 0;                  // 0: the directory's
+  uint64_t block_bytes = 0;                 // 0: the directory's block size
+  uint32_t cell_bytes = 0;                  // 0: the directory's cell size
   std::optional<ObjectWrite> object = {};   // in place of `path`
   bool encrypted = false;  // required in an encrypted directory, or else kUnsupported
-  // Instead of all the above: the upload is a payload for WriteInode, and has that file's layout.
+  // If set, the upload is a WriteInode payload with this file's layout; other fields are ignored.
   std::optional<InodeName> for_file = {};
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -60,7 +60,7 @@ struct AllocateBlocks {
   std::vector<uint64_t> lengths;  // at most limits::kBlocksPerAllocation
   // From kAgingVersion on: the writer follows BlocksAllocated::policy (placement/stand_in.h).
   bool takes_stand_in = false;
-  std::vector<NodeId> failed{};  // servers for want of which a block failed a moment ago
+  std::vector<NodeId> failed{};  // servers that have just made the write of a block fail
   void describe(auto& fields) {
     fields(1, "file", file);
     fields(2, "epoch", epoch);
@@ -79,7 +79,7 @@ struct PlaceLateShards {
   FileHandle file;
   Epoch epoch;
   BlockId block;
-  std::vector<uint32_t> shards;  // by index
+  std::vector<uint32_t> shards;  // shard indexes
   std::vector<NodeId> avoid{};   // servers that failed the client a moment ago
   bool needed = false;           // the other shards are too few to commit the block
   void describe(auto& fields) {
@@ -99,7 +99,7 @@ struct CommittedBlock {
   uint64_t file_offset = 0;
   uint64_t length = 0;  // at most what was allocated; less only for the last block of the file
   std::vector<DurableShard> shards;                   // at least min_shards, by index
-  std::optional<Sha256Digest> digest = std::nullopt;  // of its bytes
+  std::optional<Sha256Digest> digest = std::nullopt;  // SHA-256 of the block's bytes
   bool unproven = false;  // a user claims the digest, so the block is not deduplicated
   void describe(auto& fields) {
     fields(1, "block", block);
@@ -178,8 +178,8 @@ struct Publish {
   std::optional<WallTime> modified;        // of the new file; absent: now
   std::optional<Keep> keep = {};           // keeps the replaced file as a version
   std::optional<ObjectWrite> object = {};  // in place of `path`
-  std::optional<KeyReference> key = {};    // present: `length` is of one encrypted segment
-  // At most one; it counts instead of path, condition and attributes. A list keeps puts small.
+  std::optional<KeyReference> key = {};    // present: `length` covers one encrypted segment
+  // At most one entry, which overrides path, condition and attributes. A vector keeps puts small.
   std::vector<RestoreEntry> restored = {};
   void describe(auto& fields) {
     fields(1, "file", file);
@@ -208,7 +208,7 @@ struct AbandonUpload {
   bool operator==(const AbandonUpload&) const = default;
 };
 
-// Confirms, through the log, that the lease still holds. The leader counts silence from it.
+// Confirms, through the log, that the lease still holds. The leader restarts the lease's timer.
 struct RenewLease {
   FileHandle file;
   Epoch epoch;
@@ -219,7 +219,7 @@ struct RenewLease {
   bool operator==(const RenewLease&) const = default;
 };
 
-// The leader found the writer silent for too long: the upload is abandoned.
+// Abandons an upload whose writer has not renewed its lease in time. Proposed by the leader.
 struct ExpireLease {
   FileHandle file;
   Epoch epoch;
@@ -234,7 +234,7 @@ struct ExpireLease {
 // inline_bytes.
 struct PutInline {
   std::string path;
-  std::optional<placement::Policy> policy;  // for blocks that it gets later; as in StartUpload
+  std::optional<placement::Policy> policy;  // as in StartUpload, for blocks added to the file later
   std::string content;
   PublishCondition condition = PublishCondition::kOverwrite;
   FileVersion version;  // as in Publish
@@ -244,7 +244,7 @@ struct PutInline {
   std::optional<WallTime> modified;         // as in Publish
   std::optional<Keep> keep = {};            // keeps the replaced file as a version
   std::optional<ObjectWrite> object = {};   // in place of `path`
-  std::optional<KeyReference> key = {};     // present: `content` is of one encrypted segment
+  std::optional<KeyReference> key = {};     // present: `content` is one encrypted segment
   std::vector<RestoreEntry> restored = {};  // as in Publish
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
@@ -281,7 +281,7 @@ struct PutPacked {
   std::optional<WallTime> modified;        // as in Publish
   std::optional<Keep> keep = {};           // keeps the replaced file as a version
   std::optional<ObjectWrite> object = {};  // in place of `path`
-  std::optional<KeyReference> key = {};    // present: `length` is of one encrypted segment
+  std::optional<KeyReference> key = {};    // present: `length` covers one encrypted segment
   std::string receipt{};                   // from the pack's primary; required of users
   static constexpr size_t kReceiptBytesMax = limits::kReceiptBytesMax;
   std::vector<RestoreEntry> restored = {};  // as in Publish
@@ -335,10 +335,10 @@ struct MovePacked {
 struct Copy {
   std::string from;
   std::string to;
-  PublishCondition condition = PublishCondition::kOverwrite;  // on the entry at `to`
+  PublishCondition condition = PublishCondition::kOverwrite;  // applies to the entry at `to`
   FileVersion version;
-  std::optional<FileVersion> from_version = {};    // that `from` must have; else kPrecondition
-  std::optional<InodeAttributes> attributes = {};  // instead of the source's
+  std::optional<FileVersion> from_version = {};    // kPrecondition unless `from` has this version
+  std::optional<InodeAttributes> attributes = {};  // replace the source's attributes
   std::optional<Keep> keep = {};                   // keeps the replaced file as a version
   std::optional<CopySteps> steps = {};             // absent: kTooLarge for many blocks
   void describe(auto& fields) {
@@ -354,7 +354,7 @@ struct Copy {
   bool operator==(const Copy&) const = default;
 };
 
-// Cuts a file to `length`, which must not exceed its present length.
+// Truncates a file to `length`, which must not exceed its present length.
 struct Truncate {
   std::string path;
   uint64_t length = 0;

@@ -20,9 +20,9 @@ struct Route {
   GroupId group;
   LogIndex seen;  // an index of that group from before the request was first sent
   uint32_t referrals = 0;
-  // Of a command, while an old request holds back `acknowledged_below`: the requests in this group
-  // of which a copy may still arrive, ascending. The answers to all other requests before the last
-  // of these may be forgotten.
+  // Set in a command while an old request holds back `acknowledged_below`: the requests in this
+  // group of which a copy may still arrive, ascending. The answers to all other requests before the
+  // last of these may be forgotten.
   std::vector<uint64_t> unsettled = {};
   void describe(auto& fields) {
     fields(1, "group", group);
@@ -34,7 +34,7 @@ struct Route {
 };
 
 // A referral: the group of `slot` has the rows. Nothing was done. The rest is a hint for later
-// requests: the first `depth` names of the path lead to `directory`, whose names lie in the slots
+// requests: the first `depth` names of the path lead to `directory`, whose names are in the slots
 // from `first` to `last`.
 struct Elsewhere {
   uint32_t slot = 0;
@@ -63,7 +63,7 @@ struct Referral {
 // transaction, so no client sees this answer.
 struct Unfinished {
   bool locked = false;  // true: a needed row is locked; false: the command needs a transaction
-  std::vector<RecalledRange> unread = {};  // if any, the command needs these bytes instead
+  std::vector<RecalledRange> unread = {};  // ranges that the leader must read for the command
   void describe(auto& fields) {
     fields(1, "locked", locked);
     fields(2, "unread", unread, kRecalledRangesMax);

@@ -21,8 +21,8 @@ namespace dogfs::metadata {
 
 inline constexpr size_t kGuardsMax = 16;
 
-// From this entry on the cluster keeps what mounts need: the times of directories, the names of
-// moved files, and removed files for half a minute. A repetition writes nothing.
+// From this entry on the cluster keeps the state that mounts need: the times of directories, the
+// names of moved files, and removed files for half a minute. A repetition writes nothing.
 struct EnableMounts {
   void describe(auto&) {}
   bool operator==(const EnableMounts&) const = default;
@@ -34,13 +34,13 @@ struct CreateEntry {
   InodeId directory;
   bool is_directory = false;
   FileType type = FileType::kRegular;
-  std::string target = {};  // of a symbolic link
+  std::string target = {};  // the target of a symbolic link
   uint64_t device = 0;
   InodeAttributes attributes = {};
   std::optional<WallTime> modified = {};  // of a file; absent: now
-  bool replaces = false;                  // a file that has the name
+  bool replaces = false;                  // replace an existing file of that name
   uint64_t writer = 0;                    // as in WriteInode
-  uint32_t umask = 0;  // is taken from the mode, unless the directory has a default ACL
+  uint32_t umask = 0;  // bits cleared from the mode, unless the directory has a default ACL
   std::vector<FileHandle> guards = {};
 
   void describe(auto& fields) {
@@ -159,21 +159,21 @@ struct CopiedPayload {
 
 // A change of a file's bytes. Its members take effect in their order here.
 struct ContentChange {
-  std::optional<uint64_t> length = {};  // cuts the file, or extends it by a hole
+  std::optional<uint64_t> length = {};  // truncates the file, or extends it by a hole
   uint64_t length_min = 0;              // extends the file by a hole
-  std::optional<FileRange> hole = {};   // as far as the file goes
-  // They take the bytes of the payload, one after the other. Ascending, and not empty.
+  std::optional<FileRange> hole = {};   // punches a hole; never extends the file
+  // The file ranges that receive the payload's bytes, in order. Ascending, and not empty.
   std::vector<FileRange> ranges = {};
   bool at_end = false;  // the offsets of the ranges count from the end of the file
 
-  // The payload is one of these four.
+  // The payload is one of the next four fields.
   std::string content = {};
   std::optional<PackedPayload> packed = {};
-  std::optional<FileHandle> upload = {};  // of StartUpload::for_file; its blocks are committed
+  std::optional<FileHandle> upload = {};  // begun with StartUpload::for_file, and committed
   std::optional<CopiedPayload> copied = {};
 
-  // Not 0: the ranges get the bytes that they have, in fewer pieces. The file must still have these
-  // InodeStatus::contents, and keeps its version and its times.
+  // Nonzero for defragmentation, which rewrites the ranges with the same bytes in fewer pieces.
+  // InodeStatus::contents must still equal this value. The file keeps its version and its times.
   uint64_t merges = 0;
 
   void describe(auto& fields) {
@@ -199,8 +199,9 @@ struct AttributeChange {
   std::optional<WallTime> modified = {};
   std::optional<WallTime> accessed = {};
   std::optional<LabelChange> label = {};
-  std::optional<bool> label_exists = {};  // a condition: else kExists, or Obstacle::kNoLabel
-  ProtectionChange protection = {};       // `label_exists` also applies to its security attributes
+  // A precondition; fails with kExists or Obstacle::kNoLabel.
+  std::optional<bool> label_exists = {};
+  ProtectionChange protection = {};  // `label_exists` also applies to its security attributes
 
   void describe(auto& fields) {
     fields(1, "owner", owner, limits::kUserNameBytesMax);
@@ -261,8 +262,8 @@ struct ClaimFile {
   bool operator==(const ClaimFile&) const = default;
 };
 
-// For claims of one group. A refusal names the first claim that is lost or lies elsewhere; the
-// other claims are renewed all the same.
+// Renews open-file leases in one metadata group. A refusal names the first lease that is lost or
+// belongs to another group; the other leases are still renewed.
 struct RenewClaims {
   std::vector<FileHandle> claims;
 
@@ -282,8 +283,8 @@ struct LockFile {
   bool operator==(const LockFile&) const = default;
 };
 
-// The leader has seen these removed files for so long that any mount has claimed those it has open.
-// Unfinished versions among the files, which no mount has claimed either, are finished.
+// Ends the grace period of removed files, once mounts have had time to take leases on the files
+// that they have open. Also finishes unfinished versions on which no mount holds a lease.
 struct EndLingering {
   std::vector<FileHandle> files;
 
@@ -293,15 +294,15 @@ struct EndLingering {
 
 struct InodeChanged {
   Obstacle obstacle = Obstacle::kNone;
-  std::string detail = {};  // of the obstacle, for a person; may be empty
+  std::string detail = {};  // human-readable reason for the refusal; may be empty
   InodeStatus status = {};
   WriteLayout layout = {};  // for CreateEntry and WriteInode
-  WallTime time = {};       // of the entry
+  WallTime time = {};       // the time of the log entry
   FileHandle claim = {};
   uint64_t copied = 0;                  // for LockFile: PosixRow::lock_changes
-  std::vector<FileRange> crowded = {};  // have many small pieces, and should be merged
+  std::vector<FileRange> crowded = {};  // fragmented ranges that should be merged
   std::string ticket = {};              // as in Opening; the leader adds it for a new file
-  InodeId replaced = {};                // by MoveEntry
+  InodeId replaced = {};                // the inode that a MoveEntry replaced
 
   void describe(auto& fields) {
     fields(1, "obstacle", obstacle);

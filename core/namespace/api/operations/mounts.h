@@ -18,7 +18,7 @@ struct MountDescription {
   uint64_t token = 0;  // random; stays when the mount gets a new worker or session
   std::string host = {};
   std::string mount_point = {};
-  std::string path = {};  // in the cluster
+  std::string path = {};  // the mounted directory of the cluster
 
   void describe(auto& fields) {
     fields(1, "token", token);

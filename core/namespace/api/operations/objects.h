@@ -99,7 +99,7 @@ struct CreateBucket {
 struct ChangeBucket {
   BucketName bucket;
   std::vector<LabelChange> labels;
-  bool replace_tags = false;  // all tags go before the changes are made
+  bool replace_tags = false;  // remove all tags before applying the changes
   // The ring's key for new objects; "": inherit from the root. kNotFound: no such key.
   std::optional<std::string> encryption_key = {};
   void describe(auto& fields) {
@@ -132,7 +132,7 @@ struct ChangeObject {
 };
 
 // With a version: removes it for good. Without: removes the current version, or adds a delete
-// marker where the bucket keeps versions. A missing object is no refusal.
+// marker where the bucket keeps versions. A missing object is not an error.
 struct DeleteObject {
   ObjectName name;
   ObjectConditions conditions = {};
@@ -153,7 +153,7 @@ struct DeleteObject {
 // left, the answer is UploadStarted and nothing visible has changed. The sender then renews that
 // lease as for any upload, and sends the copy again with `upload` set.
 struct CopySteps {
-  uint32_t blocks = 0;  // for each entry; taken as 1 to limits::kSharedPerEntry
+  uint32_t blocks = 0;  // blocks per log entry; clamped to 1..limits::kSharedPerEntry
   std::optional<FileHandle> upload = {};
   void describe(auto& fields) {
     fields(1, "blocks", blocks);
@@ -183,7 +183,7 @@ struct CopyObject {
 struct BeginMultipart {
   ObjectName name;
   std::vector<Label> labels;  // kept with the upload
-  uint64_t nonce = 0;         // goes into the id, so that nobody can guess it
+  uint64_t nonce = 0;         // makes the upload id unguessable
   void describe(auto& fields) {
     fields(1, "name", name);
     fields(2, "labels", labels, limits::kObjectLabelsMax);
@@ -233,7 +233,7 @@ struct AbortMultipart {
 // to it.
 struct HoldFile {
   FileHandle file;
-  Opening opening = {};  // users need it; it does not enter the log
+  Opening opening = {};  // required from users; stripped before the command is logged
   // As in FileLocation. Once mounts are enabled, the pin keeps these bytes while the file is
   // written in place, and kNotFound says that they are gone. 0: the present bytes.
   uint64_t contents = 0;

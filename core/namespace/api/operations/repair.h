@@ -104,7 +104,7 @@ struct AdoptShards {
 // An append log that was converted after its row was exported. The row becomes that of the
 // converted block, if these shards are enough to read it. Otherwise nothing changes.
 struct AdoptConversion {
-  uint64_t length = 0;             // of the block, as the shards' files say
+  uint64_t length = 0;             // the block's length, according to the shard files
   std::vector<FoundShard> shards;  // of one block and generation
   void describe(auto& fields) {
     fields(1, "length", length);

@@ -63,7 +63,7 @@ struct UploadStarted {
 struct BlocksAllocated {
   placement::Policy policy;
   std::vector<PlacedBlock> blocks;
-  // If the blocks fail, so many servers are enough for stand-ins. 0: there are no stand-ins.
+  // How many servers suffice for stand-in replicas if these blocks fail. 0: no stand-ins.
   uint32_t stand_in_servers = 0;
   void describe(auto& fields) {
     fields(1, "policy", policy);
@@ -134,7 +134,7 @@ struct AppendActivated {
   uint32_t ordinal = 0;
   uint64_t capacity = 0;
   bool first = false;                 // no earlier block has a record of this file
-  std::optional<AppendLog> previous;  // absent, too, when its logs are gone
+  std::optional<AppendLog> previous;  // also absent if that block's logs are deleted
   void describe(auto& fields) {
     fields(1, "block", block);
     fields(2, "epoch", epoch);

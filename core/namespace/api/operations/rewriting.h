@@ -18,12 +18,12 @@ namespace dogfs::metadata {
 // --- Moves ---
 
 // Places a new block, which is garbage until a MoveBytes takes it. kUnavailable: too few servers
-// are live and have room. Answer: ConversionBegun, without a log.
+// are live and have free space. Answer: ConversionBegun, without a log.
 struct ReserveBlock {
   uint32_t slot = 0;
   placement::Policy policy;
   uint64_t length = 0;
-  bool frees = false;  // it replaces larger blocks, so it may use the reserve of the disks
+  bool frees = false;  // the block replaces larger blocks, so it may use the disks' reserve
   void describe(auto& fields) {
     fields(1, "slot", slot);
     fields(2, "policy", policy);
@@ -36,7 +36,7 @@ struct ReserveBlock {
 // Stored bytes of a file: a range of a block, or all its inline bytes.
 struct MovedRange {
   FileHandle file;
-  BlockId from = {};  // 0: inline
+  BlockId from = {};  // 0: the bytes are inline
   uint64_t offset = 0;
   uint64_t length = 0;
   uint64_t fingerprint = 0;  // of inline bytes
@@ -67,7 +67,7 @@ struct MoveBytes {
   bool operator==(const MoveBytes&) const = default;
 };
 
-// Starts to count the live bytes of a block that was cut. `file` has it, unless it is shared.
+// Starts to count the live bytes of a truncated block. `file` owns the block, unless it is shared.
 struct CountLiveBytes {
   BlockId block;
   FileHandle file;
@@ -78,8 +78,8 @@ struct CountLiveBytes {
   bool operator==(const CountLiveBytes&) const = default;
 };
 
-// The inline bytes of a task's files. Only a task tells their fingerprints, so a chunk server
-// cannot read other files.
+// Reads the inline bytes of a rewrite task's files. Only the task reveals their fingerprints, so a
+// chunk server cannot read other files.
 struct InlineBytesQuery {
   std::vector<MovedRange> ranges;
   void describe(auto& fields) { fields(1, "ranges", ranges, limits::kInlineFilesPerAnswer); }
@@ -108,10 +108,10 @@ struct ConvertTree {
   bool operator==(const ConvertTree&) const = default;
 };
 
-// How far the steps over a large file have come.
+// The progress of converting a large file, which takes several steps.
 struct FileProgress {
-  uint64_t offset = 0;   // of the next step; 0: at the start, or past the end
-  uint64_t stamp = 0;    // with another stamp the steps begin again
+  uint64_t offset = 0;   // file offset of the next step; 0: at the start, or past the end
+  uint64_t stamp = 0;    // the conversion restarts if the file's stamp differs
   bool waiting = false;  // some block so far is not converted yet
   void describe(auto& fields) {
     fields(1, "offset", offset);
@@ -124,8 +124,9 @@ struct FileProgress {
 struct FileStep {
   InodeId directory;
   std::string name;
-  std::optional<placement::Policy> removed_from = {};  // in the trash: that of its old place
-  bool shared_too = false;  // also change shared blocks that are strong enough
+  // For a trashed file: its old directory's policy.
+  std::optional<placement::Policy> removed_from = {};
+  bool shared_too = false;  // also convert shared blocks that are already durable enough
   FileProgress progress = {};
   void describe(auto& fields) {
     fields(1, "directory", directory);
@@ -145,7 +146,7 @@ struct ConvertFiles {
   bool operator==(const ConvertFiles&) const = default;
 };
 
-// Marks blocks of files that only snapshots have. It weakens none. Answer: FileProgress.
+// Marks for conversion blocks that only snapshots use; never weakens any. Answer: FileProgress.
 struct ConvertBlocks {
   std::vector<BlockId> blocks;
   placement::Policy policy;
@@ -158,14 +159,14 @@ struct ConvertBlocks {
   bool operator==(const ConvertBlocks&) const = default;
 };
 
-// Compares the weaker mark of a shared block with the demands of its next files.
+// For a shared block marked for a weaker policy: checks that its next batch of files allows that.
 struct CheckDemands {
   BlockId block;
   void describe(auto& fields) { fields(1, "block", block); }
   bool operator==(const CheckDemands&) const = default;
 };
 
-// The files whose names lie in these slots are converted.
+// Reports that all files whose names are in these slots have been converted.
 struct FinishConversion {
   InodeId directory;
   uint64_t serial = 0;
@@ -180,7 +181,7 @@ struct FinishConversion {
   bool operator==(const FinishConversion&) const = default;
 };
 
-// The conversions in the group of a slot.
+// Lists the running storage-policy conversions in the metadata group that owns `slot`.
 struct ConversionsQuery {
   uint32_t slot = 0;
   void describe(auto& fields) { fields(1, "slot", slot); }
@@ -201,10 +202,10 @@ struct ListedConversion {
 
 struct ConversionListing {
   std::vector<ListedConversion> conversions = {};
-  uint64_t blocks = 0;  // that are marked
+  uint64_t blocks = 0;  // blocks marked for conversion
   uint64_t bytes = 0;
-  std::string obstacle = {};  // why the first of them has to wait
-  uint32_t last_slot = 0;     // of the group
+  std::string obstacle = {};  // why the first marked block cannot be converted yet
+  uint32_t last_slot = 0;     // the last slot of the answering group
   void describe(auto& fields) {
     fields(1, "conversions", conversions, limits::kConversionsMax);
     fields(2, "blocks", blocks);
@@ -221,9 +222,9 @@ struct ConversionListing {
 struct RewriteTask {
   uint64_t id = 0;
   BlockId recode = {};
-  ReserveBlock target = {};             // its length is the most for one block
-  std::vector<BlockId> emptied = {};    // all their live bytes move
-  std::vector<MovedRange> ranges = {};  // these move too, in this order
+  ReserveBlock target = {};             // `target.length` is the maximum length of a new block
+  std::vector<BlockId> emptied = {};    // blocks whose live bytes are all moved
+  std::vector<MovedRange> ranges = {};  // further ranges to move, in this order
   void describe(auto& fields) {
     fields.fixed(1, "id", id);
     fields(2, "recode", recode);

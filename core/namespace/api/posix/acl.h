@@ -12,17 +12,17 @@ namespace dogfs::metadata {
 
 // kInvalid unless the ACL is empty, or complete and sorted. kTooLarge over the limits.
 Result<> check_posix_acl(const PosixAcl& complete);
-// The same for both ACLs of an inode, and for its security attributes.
+// Validates both ACLs of an inode like check_posix_acl(), and also its security attributes.
 Result<> check_protection(const InodeAttributes& attributes);
 
-// Empty if `stored` is empty.
+// Adds the three entries that the mode holds to a stored ACL. An empty ACL stays empty.
 PosixAcl complete_acl(const PosixAcl& stored, uint32_t mode);
 // Also sets the mode's rights, unless the ACL is empty. The ACL has passed check_posix_acl().
 void set_access_acl(InodeAttributes& attributes, const PosixAcl& complete);
 // The change that gives another inode the same ACLs and security attributes.
 ProtectionChange same_protection(const InodeAttributes& attributes);
 
-// Whether owner, group, mode and ACL give the asker all of `rights`. `mode` stands for the inode's.
+// Whether owner, group, mode and ACL give the caller all `rights`. `mode` overrides the inode's.
 bool grants_rights(const InodeAttributes& attributes, uint32_t mode, const Asker& asker,
                    uint32_t rights);
 

@@ -1,6 +1,6 @@
 #pragma once
-// What a mount asks about one inode, and the answer. Plain values, true at one applied index.
-// It is asked by path, or by id once the mount knows the inode (rules/posix/README.md).
+// A mount's query about one inode, and the answer. Plain values, true at one applied index. The
+// query names the inode by path, or by id once the mount knows the inode (rules/posix/README.md).
 
 #include <cstdint>
 #include <optional>
@@ -15,12 +15,12 @@ namespace dogfs::metadata {
 struct InodeQuery {
   std::string path = {};  // with `directory`, as in an operation on a name
   InodeId directory = {};
-  InodeName inode = {};  // instead, when the path is empty
-  uint32_t access = 0;   // bits as of access(2): kDenied unless the asker has all of them
-  // What the answer should have beside the status.
+  InodeName inode = {};  // used if `path` is empty
+  uint32_t access = 0;   // access(2) bits; kDenied unless the caller has all these rights
+  // The remaining fields select the optional parts of the answer.
   bool labels = false;
   std::optional<FileRange> locate = {};
-  std::optional<FileLock> lock = {};  // the first lock in its way
+  std::optional<FileLock> lock = {};  // asks for the first lock that conflicts with this lock
   bool room = false;
   bool asker = false;
 
@@ -38,7 +38,7 @@ struct InodeQuery {
   bool operator==(const InodeQuery&) const = default;
 };
 
-// The quota above an inode that leaves least room.
+// The quota with the least headroom among the directories above an inode.
 struct QuotaRoom {
   uint64_t most = 0;
   uint64_t left = 0;
@@ -56,17 +56,17 @@ struct InodeFound {
   WriteLayout layout = {};
   // The path of a directory, as it is now. For a user, also the ticket of a file.
   Opening opening = {};
-  // Of a file that the query's path no longer leads to, and that has a name: that name.
+  // The file's new directory and name, if it has moved away from the path in the query.
   InodeId moved_to = {};
   std::string moved_name = {};
-  std::string target = {};  // of a symbolic link
+  std::string target = {};  // the target of a symbolic link
   std::vector<Label> labels = {};
   std::optional<FileLocation> location = {};
   std::optional<FileLock> conflict = {};
   std::optional<QuotaRoom> bytes = {};
   std::optional<QuotaRoom> entries = {};
-  std::optional<Asker> asker = {};  // whom the cluster takes the sender for
-  uint32_t cluster_version = 0;     // if the query has `asker`; 0 from servers that know only 15
+  std::optional<Asker> asker = {};  // the sender's identity, as the cluster sees it
+  uint32_t cluster_version = 0;     // set if the query has `asker`; 0 from servers of version 15
 
   void describe(auto& fields) {
     fields(1, "obstacle", obstacle);

@@ -1,6 +1,6 @@
 #pragma once
-// The words that the operations and the queries of mounts share: how a mount names an inode, what
-// it learns of it, and why a request was not done. Plain values.
+// Types shared by the operations and queries of mounts: the identifier of an inode, its status, and
+// the reasons for refusing a request. Plain values.
 
 #include <cstdint>
 #include <string>
@@ -15,8 +15,8 @@ namespace dogfs::metadata {
 // An inode, and the place where the sender saw it last. A change is refused with kStale if the
 // inode has moved to another path; an InodeQuery then tells the new place.
 struct InodeName {
-  FileHandle file;    // of a directory: its id, without a home
-  InodeId directory;  // holds the last name of the path
+  FileHandle file;    // for a directory: its id, with `home` unset
+  InodeId directory;  // the parent directory
   Opening opening = {};
 
   bool is_directory() const { return !file.home; }
@@ -39,7 +39,7 @@ enum class Obstacle : uint8_t {
   kCrossDevice = 6,  // the bytes would have to be copied
   kNotPermitted = 7,
   kTooManyLinks = 8,
-  kLocked = 9,  // another owner has a lock in the way
+  kLocked = 9,  // another owner holds a conflicting lock
   kTooManyLocks = 10,
   kClaimLost = 11,
   kNoLabel = 12,
@@ -48,26 +48,26 @@ enum class Obstacle : uint8_t {
   kNeedsKey = 15,     // encrypt the bytes with the key of the layout, and send them again
   kNeedsBlocks = 16,  // the bytes cannot stay inline, or in that pack: store them in another way
   kAppending = 17,    // seal the file's open block, and send again
-  kChanged = 18,      // of a merge: the bytes were changed since they were read
+  kChanged = 18,      // the bytes to defragment have changed since they were read
   kNotEnabled = 19,   // send EnableMounts first
-  kOtherGroup = 20,   // of RenewClaims: that claim lies in another group
+  kOtherGroup = 20,   // a lease in RenewClaims belongs to another metadata group
   kEvicted = 21,      // an administrator has evicted the mount
 };
 constexpr std::pair<Obstacle, Obstacle> choices(Obstacle) {
   return {Obstacle::kNone, Obstacle::kEvicted};
 }
 
-// All that stat(2) shows.
+// The attributes that stat(2) reports.
 struct InodeStatus {
   static constexpr uint32_t kNoMode = 1 << 16;
 
-  FileHandle file;  // as in InodeName; for every name of a file with hard links, the same
+  FileHandle file;  // as in InodeName; equal for all hard links of a file
   FileType type = FileType::kRegular;
   uint64_t device = 0;
   std::string owner;
   std::string group;
   uint32_t mode = kNoMode;
-  uint32_t links = 0;  // 0: it was removed. 1 for a directory whose names are not counted
+  uint32_t links = 0;  // 0 for a removed inode; 1 for a directory whose names are not counted
   uint64_t length = 0;
   uint64_t data_bytes = 0;  // the length without the holes
   WallTime accessed;
@@ -77,8 +77,8 @@ struct InodeStatus {
   uint64_t contents = 0;      // as in FileLocation
   bool appending = false;     // as in Attributes
   bool awaits_close = false;  // a version that its writer has not finished (WriteInode::closes)
-  bool striped = false;       // a directory whose times the sender has to pass on (WriteInode)
-  bool partial = false;       // a directory whose times lie in another group: ask by its id
+  bool striped = false;       // a striped directory; mounts report its times by WriteInode
+  bool partial = false;       // another group stores this directory's times: query it by id
   Protection protection = {};
 
   bool is_directory() const { return !file.home; }
@@ -129,13 +129,13 @@ constexpr std::pair<LockType, LockType> choices(LockType) {
 
 // A lock of flock(2), or a range of fcntl(2). The two kinds never conflict with each other.
 struct FileLock {
-  InodeId claim;       // of the mount that holds the lock
-  uint64_t owner = 0;  // within that mount
-  bool whole = false;  // of flock(2)
+  InodeId claim;       // the open-file lease of the mount that holds the lock
+  uint64_t owner = 0;  // identifies the lock owner within the mount
+  bool whole = false;  // true for flock(2), false for fcntl(2)
   LockType type = LockType::kUnlocked;
   uint64_t first = 0;
-  uint64_t last = UINT64_MAX;  // included
-  uint32_t process = 0;        // for display
+  uint64_t last = UINT64_MAX;  // inclusive
+  uint32_t process = 0;        // process id, for display only
 
   void describe(auto& fields) {
     fields(1, "claim", claim);

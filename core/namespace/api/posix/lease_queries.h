@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 
 inline constexpr size_t kLeasesPerPage = 200;
-inline constexpr size_t kLocksListedMax = 64;  // of one lease
+inline constexpr size_t kLocksListedMax = 64;  // per lease
 
 // A page of the leases of the group with this slot. The root group also lists mounts.
 struct LeasesQuery {
@@ -32,7 +32,7 @@ struct ListedMount {
   ClientId session = {};
   MountDescription description = {};
   std::string user = {};  // empty for an administrator, and in an open cluster
-  WallTime heard = {};    // its last announcement
+  WallTime heard = {};    // time of the mount's last announcement
   bool evicted = false;
 
   void describe(auto& fields) {
@@ -50,8 +50,8 @@ struct ListedLease {
   LeaseKind kind = LeaseKind::kUpload;
   ClientId session = {};
   WallTime since = {};
-  InodeId file = {};      // that is held or written
-  std::string path = {};  // of a claim: the path that the file had then
+  InodeId file = {};      // the file that is pinned or written
+  std::string path = {};  // for an open-file lease: the file's path when the lease began
   std::vector<FileLock> locks = {};
   uint32_t lock_count = 0;  // including the locks that are not listed
 
@@ -72,7 +72,7 @@ struct LeaseListing {
   std::vector<ListedMount> mounts = {};
   std::vector<ListedLease> leases = {};
   bool more = false;
-  uint32_t last_slot = 0;  // of the group
+  uint32_t last_slot = 0;  // the last slot of the answering group
 
   void describe(auto& fields) {
     fields(1, "mounts", mounts, kLeasesPerPage);

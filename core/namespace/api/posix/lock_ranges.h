@@ -10,9 +10,9 @@
 namespace dogfs::metadata {
 
 bool has_same_owner(const FileLock& one, const FileLock& other);
-// Whether `held` belongs to another owner, and is in the way of `wanted`.
+// Whether `held` belongs to another owner, and conflicts with `wanted`.
 bool is_in_the_way(const FileLock& held, const FileLock& wanted);
-// The first lock that is in the way.
+// Returns the first lock that conflicts with `wanted`.
 std::optional<FileLock> conflicting_lock(const std::vector<FileLock>& locks,
                                          const FileLock& wanted);
 // As fcntl(2): the owner's locks in that range are replaced, and neighbours of one type are joined.

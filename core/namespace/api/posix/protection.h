@@ -1,6 +1,6 @@
 #pragma once
 // Protection: the POSIX ACLs and the `security.*` attributes of an inode. Plain values, from
-// cluster version 16 on. They are no labels, so older clients skip them and S3 never shows them.
+// cluster version 16 on. They are not labels, so older clients skip them and S3 never shows them.
 // acl.h has the rules of ACLs.
 
 #include <cstdint>
@@ -59,7 +59,7 @@ struct Protection {
   // The access ACL without kOwner, kMask and kOthers. The mode holds those three, so no chmod can
   // make mode and ACL disagree.
   PosixAcl acl = {};
-  PosixAcl default_acl = {};                     // of a directory; complete
+  PosixAcl default_acl = {};                     // directories only; stored with all its entries
   std::vector<SecurityAttribute> security = {};  // sorted by name
 
   bool empty() const { return acl.empty() && default_acl.empty() && security.empty(); }
@@ -80,7 +80,7 @@ struct Protection {
 
 // Absent members stay unchanged, and an empty ACL removes the ACL.
 struct ProtectionChange {
-  std::optional<PosixAcl> acl = {};  // complete; it also sets the mode's nine bits of rights
+  std::optional<PosixAcl> acl = {};  // with all entries; also sets the mode's nine permission bits
   std::optional<PosixAcl> default_acl = {};
   std::vector<SecurityAttribute> security = {};
   bool clears_set_group_id = false;  // with `acl`: the caller is not in the inode's group

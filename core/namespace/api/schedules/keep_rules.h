@@ -18,13 +18,13 @@ struct KeepRule {
   Period period = Period::kEach;
   uint32_t count = 0;
 };
-using KeepRules = std::vector<KeepRule>;  // empty: all stay
+using KeepRules = std::vector<KeepRule>;  // empty: keep everything
 
-// Counts with no unit, or with h, d, w, mo or y, between commas. kInvalid.
+// Parses comma-separated counts, each with an optional unit h, d, w, mo or y. Fails with kInvalid.
 Result<KeepRules> parse_keep_rules(std::string_view text);
 
 // The indexes of the dates that no rule keeps, ascending. `taken` is in the order of creation. The
-// last stays in any case. A date after `trusted` stays, too, and counts for no rule.
+// last date is always kept. A date after `trusted` is also kept, and counts for no rule.
 std::vector<size_t> unkept(const KeepRules& rules, std::span<const WallTime> taken,
                            WallTime trusted);
 

@@ -11,7 +11,7 @@
 
 namespace dogfs::metadata {
 
-inline constexpr size_t kSchedulesMax = 256;  // of both kinds together
+inline constexpr size_t kSchedulesMax = 256;  // snapshot and backup schedules together
 inline constexpr size_t kScheduleNameBytesMax = 1024;
 inline constexpr size_t kScheduleTextBytesMax = 512;
 inline constexpr uint64_t kScheduleSecondsMax = uint64_t{366} * 86'400;
@@ -28,7 +28,7 @@ struct Schedule {
   std::string keep = {};       // as in keep_rules.h; empty: all snapshots are kept
   WallTime since = {};         // when the row was made
   WallTime succeeded = {};     // the end of the last complete run; 0: none
-  std::string failure = {};    // of the last run; empty: it succeeded
+  std::string failure = {};    // the last run's error; empty if it succeeded
 
   void describe(auto& fields) {
     fields(1, "kind", kind);
@@ -42,7 +42,7 @@ struct Schedule {
   bool operator==(const Schedule&) const = default;
 };
 
-// Makes or replaces the schedule of a path. The entry does not look for the directory.
+// Creates or replaces a path's snapshot schedule, without checking that the directory exists.
 struct ScheduleSnapshots {
   std::string directory = {};
   uint64_t every_seconds = 0;
@@ -56,7 +56,7 @@ struct ScheduleSnapshots {
   bool operator==(const ScheduleSnapshots&) const = default;
 };
 
-// Deletes no snapshot. kNotFound.
+// Removes a schedule, but none of its snapshots. kNotFound: there is no such schedule.
 struct RemoveSchedule {
   ScheduleKind kind = ScheduleKind::kSnapshots;
   std::string name = {};
@@ -68,7 +68,7 @@ struct RemoveSchedule {
   bool operator==(const RemoveSchedule&) const = default;
 };
 
-// From the leader, after it has tried to take a scheduled snapshot.
+// Records the result of the leader's attempt to take a scheduled snapshot.
 struct RecordSnapshotRun {
   std::string directory = {};
   WallTime taken = {};
@@ -82,12 +82,12 @@ struct RecordSnapshotRun {
   bool operator==(const RecordSnapshotRun&) const = default;
 };
 
-// The first record of a name makes its row, so a backup that never ends becomes overdue, too.
+// Records a backup run. The first record creates the row, so a hung backup also becomes overdue.
 struct RecordBackupRun {
   std::string name = {};
-  uint64_t every_seconds = 0;  // 0: as before
+  uint64_t every_seconds = 0;  // 0: keep the current interval
   bool ended = false;
-  std::string failure = {};  // of a run that has ended; empty: it is complete
+  std::string failure = {};  // the error of a run that has ended; empty if it completed
 
   void describe(auto& fields) {
     fields(1, "name", name, kScheduleNameBytesMax);

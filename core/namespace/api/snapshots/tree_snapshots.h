@@ -27,9 +27,9 @@ inline constexpr size_t kSnapshotNameBytesMax = 63;
 inline constexpr size_t kHeldBlocksPerEntry = 1000;
 inline constexpr size_t kChangedFilesPerQuery = 32768;
 
-// kInvalid unless it has only letters, digits, '.', '_' and '-', and begins with a letter or digit.
+// kInvalid unless the name has only letters, digits, '.', '_' and '-', and a letter or digit first.
 Result<> check_snapshot_name(std::string_view name);
-// Whether `path` is the directory `top`, or lies below it.
+// Whether `path` is the directory `top`, or is below it.
 bool is_at_or_below(std::string_view path, std::string_view top);
 
 enum class SnapshotOrigin : uint8_t { kManual, kSchedule, kRestore, kBackup, kExport };
@@ -40,14 +40,14 @@ constexpr std::pair<SnapshotOrigin, SnapshotOrigin> choices(SnapshotOrigin) {
 struct TreeSnapshot {
   SnapshotNumber number = 0;
   std::string name = {};   // unique among the snapshots of `path`
-  std::string path = {};   // of the directory at that moment
-  InodeId directory = {};  // 0: the snapshot is not complete, and no client hears of it
+  std::string path = {};   // the directory's path when the snapshot was taken
+  InodeId directory = {};  // 0: the snapshot is incomplete, and hidden from clients
   WallTime created = {};
-  uint64_t clock = 0;  // the root group's trash clock at that moment
+  uint64_t clock = 0;  // the root group's trash clock when the snapshot was taken
   std::optional<WallTime> keep_until = {};
   SnapshotOrigin origin = SnapshotOrigin::kManual;
-  uint32_t unsealed_files = 0;  // their open append blocks could not be sealed, and are left out
-  // Of an export: the earlier snapshots that were deleted since, in order. An import brings them
+  uint32_t unsealed_files = 0;  // files whose open append block could not be sealed and is omitted
+  // For an export: the earlier snapshots that were deleted since, in order. An import brings them
   // back, so their blocks stay. Stored in the root group, and never sent.
   std::vector<SnapshotNumber> deleted_since = {};
   void describe(auto& fields) {
@@ -68,7 +68,7 @@ struct TreeSnapshot {
 
 // The outcome of the leader's work before the entry that creates a snapshot.
 struct SnapshotCut {
-  SnapshotNumber number = 0;  // all groups have begun it; 0: the entry itself is the moment
+  SnapshotNumber number = 0;  // already begun in all groups; 0: this entry takes the snapshot
   InodeId directory = {};
   uint32_t unsealed_files = 0;
   void describe(auto& fields) {
@@ -79,8 +79,8 @@ struct SnapshotCut {
   bool operator==(const SnapshotCut&) const = default;
 };
 
-// kNotFound; kPrecondition: the path names a file; kExists: the name is taken; kTooLarge: there are
-// kTreeSnapshotsMax; kUnavailable: a group does not answer.
+// Takes a snapshot of a directory. kNotFound; kPrecondition: the path names a file; kExists: the
+// name is taken; kTooLarge: kTreeSnapshotsMax snapshots exist; kUnavailable: a group is down.
 struct CreateTreeSnapshot {
   std::string path;
   std::string name;
@@ -109,17 +109,18 @@ struct TreeSnapshotCreated {
   bool operator==(const TreeSnapshotCreated&) const = default;
 };
 
-// kNotFound; kDenied: TreeSnapshot::keep_until has not come.
+// Fails with kNotFound, or with kDenied before TreeSnapshot::keep_until.
 struct DeleteTreeSnapshot {
   SnapshotNumber number = 0;
   void describe(auto& fields) { fields(1, "number", number); }
   bool operator==(const DeleteTreeSnapshot&) const = default;
 };
 
-// A leader's entry on its own group. Each part does no harm when it is applied twice.
+// Snapshot maintenance that a leader proposes to its own group. Each part is idempotent.
 struct StepTreeSnapshots {
-  std::optional<TreeSnapshot> begin = {};         // the group keeps old rows for it from here on
-  std::optional<CreateTreeSnapshot> create = {};  // these two as from a client, in the root group
+  std::optional<TreeSnapshot> begin = {};  // start keeping old rows for this snapshot
+  // Root group only, like `remove`; as if a client had asked.
+  std::optional<CreateTreeSnapshot> create = {};
   SnapshotNumber remove = 0;
   std::vector<uint64_t> forget = {};    // snapshots that were deleted, or will never be complete
   std::vector<std::string> prune = {};  // the keys of old rows that no snapshot needs
@@ -168,7 +169,7 @@ struct CopyFromSnapshot {
   bool no_replace = false;
   std::optional<InodeAttributes> attributes = {};
   SnapshotFilePart part = {};
-  std::optional<FileHandle> upload = {};  // has the parts before
+  std::optional<FileHandle> upload = {};  // the upload that holds the earlier parts
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "no_replace", no_replace);
@@ -201,7 +202,7 @@ struct TreeSnapshotListing {
   bool operator==(const TreeSnapshotListing&) const = default;
 };
 
-// Only at a snapshot. Answered with a SnapshotFilePart.
+// Reads a file of a tree snapshot; needs Question::snapshot. Answered with a SnapshotFilePart.
 struct SnapshotFileQuery {
   std::string path = {};
   std::optional<FileHandle> handle = {};  // instead of the path
@@ -214,7 +215,7 @@ struct SnapshotFileQuery {
   bool operator==(const SnapshotFileQuery&) const = default;
 };
 
-// Where a search of all groups goes on.
+// The cursor of a search for changes across all metadata groups.
 struct ChangesPosition {
   uint32_t first_slot = 0;
   std::string key = {};
@@ -225,8 +226,8 @@ struct ChangesPosition {
   bool operator==(const ChangesPosition&) const = default;
 };
 
-// Only at a snapshot: a page of the changes below a directory, up to a later snapshot in which the
-// same directory has that path.
+// Lists a page of the changes below a directory, from Question::snapshot up to a later snapshot in
+// which the same directory has that path.
 struct SnapshotChangesQuery {
   std::string path;
   SnapshotNumber until = 0;
@@ -263,7 +264,7 @@ struct SnapshotChange {
   bool operator==(const SnapshotChange&) const = default;
 };
 
-// A directory that came, went or was replaced stands for all below it. A split may repeat changes.
+// A directory that was added, removed or replaced implies its subtree. A split may repeat changes.
 struct SnapshotChanges {
   std::vector<SnapshotChange> changes = {};
   std::optional<ChangesPosition> next = {};

@@ -19,8 +19,7 @@ bool server_is_there(const Tables& tables, NodeId id);
 
 // Whether the shard has the checksum that its row demands, and was placed later than the row knows.
 bool is_ahead_of_row(const Tables& tables, const FoundShard& shard);
-// The block's row after adopting the shard. Nothing: the row's own shard is not known to be
-// missing.
+// Returns the block's row with the shard adopted, or nothing unless the row's own shard is missing.
 std::optional<BlockRow> adopted(const Tables& tables, const FoundShard& shard);
 
 // Whether the shard's block was converted or recoded after its row was written, and no deletion

@@ -15,7 +15,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginSeal& opera
 Response apply(Tables& tables, const EntryContext& entry, const FixAppend& operation);
 Response apply(Tables& tables, const EntryContext& entry, const BeginConversion& operation);
 Response apply(Tables& tables, const EntryContext& entry, const CommitConversion& operation);
-// The same; so many shards are needed, if not min_shards of the policy.
+// Applies a CommitConversion that needs `needed` durable shards; by default, the policy's minimum.
 Response commit_conversion(Tables& tables, const CommitConversion& operation,
                            std::optional<uint32_t> needed);
 

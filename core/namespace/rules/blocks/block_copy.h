@@ -18,7 +18,7 @@
 
 namespace dogfs::metadata {
 
-// kTooLarge: one entry may not share so many blocks.
+// Fails with kTooLarge if `blocks` is more than one log entry may share.
 Result<> check_shared_at_once(size_t blocks);
 
 class BlockCopy {
@@ -36,7 +36,7 @@ class BlockCopy {
   Response take_step(InodeId home, std::string_view name);
   struct Copied {
     FileHandle file;
-    FileRow row;  // the source's, without its history; the caller writes it
+    FileRow row;  // the source's row without its history; the caller stores it
   };
   // Shares the remaining blocks and returns the new file; call it if is_last_step().
   Copied finish(InodeId home, std::string_view name);

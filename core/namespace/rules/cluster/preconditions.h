@@ -14,7 +14,7 @@ namespace dogfs::metadata {
 // The most entries of a tree that one precondition covers.
 inline constexpr uint64_t kPreconditionTreeEntriesMax = 2000;
 
-// The entry at the path. Nothing also if the path is malformed, or leads through a file.
+// The entry at the path. Also returns nothing if the path is malformed, or leads through a file.
 std::optional<DentryRow> entry_at(const Tables& tables, std::string_view path);
 
 // The digest covers the kind, owner and labels of the entry, but not the bytes of a file. So the

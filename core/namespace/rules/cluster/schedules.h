@@ -1,6 +1,6 @@
 #pragma once
 // The operations on schedules, and their listing. Only the root group applies them, and only for
-// administrators: a command or query that names an asker gets kDenied.
+// administrators: a command or query that names a user gets kDenied.
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"

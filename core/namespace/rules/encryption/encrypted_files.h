@@ -39,14 +39,14 @@ Result<> check_plain_appends(const LayoutInForce& layout, const FileRow& row,
 Result<> join_segments(FileRow& row, const FileRow& added);
 // kTooLarge: the row would not fit a log entry.
 Result<> check_segment_count(const FileRow& row);
-// Cuts the segments to that plain length, and gives the stored length that goes with it.
+// Truncates the file's segments to this plaintext length. Returns the matching stored length.
 uint64_t cut_segments(FileRow& row, uint64_t length);
 // Whether the file's encrypted segments add up to its stored bytes, as they always must.
 bool segments_fit(const FileRow& row);
 
 std::optional<FileEncryption> encryption_of(const Tables& tables, const FileRow& row);
 
-// Of an encrypted file: the stored bytes that hold a range of plain bytes.
+// Maps a plaintext range of an encrypted file to the stored range that holds it.
 PackedRange stored_range(const FileRow& row, PackedRange plain);
 // Adds the segments that decrypt the location's content and blocks. An empty file gives its first
 // segment.

@@ -27,16 +27,16 @@ class RestoredPlace {
   std::string_view name() const { return name_; }
   bool keeps_versions() const { return key_.has_value(); }
 
-  // Gives the place and the image to a file of this name that has the same fingerprint, in place of
-  // all calls below. False: there is none, and nothing was written.
+  // Reuses an existing file of this name with the same fingerprint, and gives it the image; skip
+  // the methods below then. Returns false, with nothing written, if there is no such file.
   bool reuse(Tables& tables, const EntryContext& entry);
 
   // kNoSpace: a quota is exceeded. kDenied: a locked file would be lost.
   Result<> check_growth(const Tables& tables, const EntryContext& entry, uint64_t length) const;
   void prepare(Tables& tables, const EntryContext& entry);
-  // For the row of a put, which has only the data.
+  // Links a file from a put, whose row has the data but not yet the holes.
   void link_data(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row);
-  // For a row that has the whole content.
+  // Links a file whose row already has the whole content.
   void link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row);
 
  private:
@@ -53,9 +53,9 @@ class RestoredPlace {
   std::string name_;
   InodeAttributes attributes_;
   std::optional<KeyPlace> key_;
-  std::string id_;                   // of the version; empty: the bucket chooses it
+  std::string id_;                   // the version id; empty: the bucket chooses it
   std::optional<Version> current_;   // the file that has the path
-  std::optional<Version> replaced_;  // the file or version that goes for good
+  std::optional<Version> replaced_;  // the file or version that is permanently removed
 };
 
 }  // namespace dogfs::metadata

@@ -14,15 +14,15 @@ namespace dogfs::metadata {
 
 // kInvalid: no row can hold the image. kPrecondition: mounts are not enabled.
 Result<> check_image(const Tables& tables, const RestoreEntry& restored);
-// The retention of the image begins to count. Errors: kInvalid, kTooLarge.
+// The attributes of a restored file, whose retention starts counting. Errors: kInvalid, kTooLarge.
 Result<InodeAttributes> restored_attributes(const Tables& tables, const EntryContext& entry,
                                             const EntryImage& image);
-// As bytes_of_put(); the length includes holes. kInvalid: the image has other data.
+// As bytes_of_put(); the length includes holes. kInvalid: the data do not match the image.
 Result<PutBytes> restored_bytes(const Tables& tables, const LayoutInForce& layout,
                                 const RestoreEntry& restored,
                                 const std::optional<KeyReference>& key, uint64_t stored_bytes);
 
-// For a file without a name, whose row has only the data. Writes the row.
+// Inserts holes into an unlinked file whose row has only the data, and writes the row.
 void insert_holes(Tables& tables, const EntryContext& entry, FileHandle file, FileRow& row,
                   const std::vector<FileRange>& holes);
 // Removes a name and drops its file. Hard links keep the time of change that a restore gave them.

@@ -1,7 +1,7 @@
 #pragma once
 // History: the versions of one key, read inside one log entry or query. The current version is the
 // file of the key's name. The others have hidden names in the same directory, or, until they are
-// moved, lie in the bucket's kOldVersions. Each call costs a few descents of the tree, however many
+// moved, are in the bucket's kOldVersions. Each call costs a few descents of the tree, however many
 // versions have been moved.
 
 #include <optional>

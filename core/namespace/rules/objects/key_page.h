@@ -26,7 +26,7 @@ inline bool is_listed_label(const Label& label) {
   return is_checksum(label) || label.name == "x-amz-storage-class";
 }
 
-// Fills a page, and knows where the next one begins.
+// Fills one page of a listing, and records where the next page begins.
 class KeyPage {
  public:
   explicit KeyPage(const KeyRange& range)
@@ -65,7 +65,7 @@ class KeyPage {
   }
 
   KeyListing out;
-  // If set, it gets for each version the KeyListing::last_id of a page that ends there.
+  // If set, receives for each version the KeyListing::last_id of a page that ends there.
   std::vector<std::string>* markers = nullptr;
 
  private:

@@ -19,9 +19,10 @@ namespace dogfs::metadata {
 inline constexpr std::string_view kGivenLabel = "s3.given";
 
 struct KeyPlace {
-  std::vector<std::string> names;    // from the bucket down; the last is the key's own name
-  std::vector<InodeId> directories;  // those that exist, from the bucket down; [i] holds names[i]
-  size_t live = 1;                   // how many of the directories are not dormant
+  std::vector<std::string> names;  // from the bucket down; the last is the key's own name
+  // Existing directories from the bucket down; [i] holds names[i].
+  std::vector<InodeId> directories;
+  size_t live = 1;  // how many of the directories are not dormant
   Versioning versioning = Versioning::kNever;
 
   InodeId bucket() const { return directories.front(); }
@@ -36,8 +37,8 @@ struct KeyPlace {
 };
 
 KeyPlace place_of(const Tables& tables, InodeId bucket, std::vector<std::string> names);
-// The place of the key that a path names. Nothing below kObjectRowsVersion, or if the bucket keeps
-// no versions. With `directory`, the key ends with a slash.
+// The place of the key that a path names. Returns nothing below kObjectRowsVersion, or if the
+// bucket keeps no versions. With `directory`, the key ends with a slash.
 std::optional<KeyPlace> versioned_place(const Tables& tables, std::string_view path,
                                         bool directory = false);
 // The layout that a new object of this key gets.

@@ -19,7 +19,7 @@ class KeyWalk {
 
   // Skips all keys that sort before `floor`.
   void skip_to(std::string floor);
-  // A key that may have versions. Nothing: no key with this prefix is left.
+  // A key that may have versions. next() returns nothing if no key with this prefix is left.
   struct Candidate {
     std::string key;
     KeyHome home;
@@ -53,7 +53,7 @@ class KeyWalk {
   const Tables& tables_;
   const bool versions_;
   std::string floor_;
-  std::multimap<std::pair<std::string, Kind>, Ahead> ahead_;  // by the least key that each can give
+  std::multimap<std::pair<std::string, Kind>, Ahead> ahead_;  // by the least key each can yield
 };
 
 }  // namespace dogfs::metadata

@@ -1,10 +1,10 @@
 #pragma once
 // Object lock. A file with a legal hold or a running retention cannot be removed, replaced, changed
-// or moved out of its bucket, whoever asks: the log entry refuses. Directories count the locked
+// or moved out of its bucket, by any caller: the log entry refuses. Directories count the locked
 // files below them, so a tree is checked without a walk.
 //
 // A retention ends when its date has passed and leaders have counted as many seconds on their
-// monotonic clocks (the clock of the trash). So a wall clock that jumps ahead ends none.
+// monotonic clocks (the clock of the trash). So a wall clock that jumps ahead ends no retention.
 
 #include <string_view>
 

@@ -23,8 +23,8 @@ bool holds_no_bytes(const FileRow& row);
 Result<> check_removed_version(const Tables& tables, const Remove& operation,
                                const Resolved& target);
 
-// These three return nothing where no versions are kept, and the caller continues as usual.
-// `existing`: how many names of the path exist.
+// The next three functions return nothing where no versions are kept, and the caller continues as
+// usual. `existing`: how many names of the path exist.
 std::optional<Response> make_versioned_directory(Tables& tables, const EntryContext& entry,
                                                  const MakeDirectory& operation, size_t existing);
 std::optional<Response> remove_versioned(Tables& tables, const EntryContext& entry,

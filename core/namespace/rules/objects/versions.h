@@ -44,7 +44,7 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
 // Replaces the current version, which must have no open block, by a copy. Returns the original
 // without its name, version id and lock, for the caller to change or move.
 NewVersion take_original(Tables& tables, const EntryContext& entry, const KeyPlace& place);
-// As above, but the caller supplies the copy, which already shares the blocks.
+// An overload for which the caller supplies the copy, which already shares the blocks.
 NewVersion take_original(Tables& tables, const EntryContext& entry, Version current,
                          NewVersion copy);
 // A new file in `home` with the bytes and the ETag of the source, whose row is not written yet.

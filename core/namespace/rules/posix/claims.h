@@ -8,10 +8,10 @@
 
 namespace dogfs::metadata {
 
-// Whether the entry's client has this claim on the file.
+// Whether the entry's client holds this open-file lease on the file.
 bool holds_claim(const Tables& tables, const EntryContext& entry, FileHandle file, InodeId claim);
 
-// Removes the locks of a claim that ends. If the claim has expired, they are kept as lapsed locks.
+// Removes the locks of an open-file lease that ends. An expired lease's locks are kept as lapsed.
 void end_locks(const Tables& tables, const EntryContext& entry, InodeId claim, PosixRow& row);
 
 Response apply(Tables& tables, const EntryContext& entry, const ClaimFile& operation);

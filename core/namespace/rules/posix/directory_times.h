@@ -29,7 +29,7 @@ class NameRecorder {
 // Sets the directory's change time (ctime). Call it before its row gets another modification time.
 void note_directory_change(Tables& tables, const EntryContext& entry, InodeId directory,
                            std::optional<WallTime> modified);
-// A name in the directory changed at that time. A later change, such as utimensat(2), prevails.
+// Records that a name in the directory changed at `time`. A later change (utimensat) wins.
 void pass_on_time(Tables& tables, InodeId directory, WallTime time);
 
 }  // namespace dogfs::metadata

@@ -12,14 +12,14 @@ namespace dogfs::metadata {
 // Operations on the file use it, and operations on the name do not.
 void follow_link(const Tables& tables, Resolved& place);
 
-// For a file that has just lost its name. True: it has another name, and nothing is to be dropped.
+// Call it when a file loses a name. Returns true if another hard link keeps the file alive.
 bool survives_by_link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row);
 
 // Whether both entries are names of one file.
 bool is_same_file(const Tables& tables, const DentryRow& one, const DentryRow& other);
 
-// kPrecondition, naming what cannot be done, for a file that has several names or is no regular
-// file.
+// Fails with kPrecondition if the file has hard links or is not a regular file. The message says
+// that `action` is impossible.
 Result<> check_ordinary_file(const FileRow& row, std::string_view path, std::string_view action);
 
 }  // namespace dogfs::metadata

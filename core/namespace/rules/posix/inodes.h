@@ -17,8 +17,8 @@ inline bool was_rewritten(const FileRow& row) {
   return row.state == FileState::kDropped && row.posix.writer == kRewrittenMark;
 }
 
-// The last name of a path. kStale: the path does not lead through that directory. Other errors are
-// those of resolve().
+// Resolves the last name of a path. kStale: the path does not lead through `directory`. Other
+// errors are those of resolve().
 struct FoundName {
   Obstacle obstacle = Obstacle::kNone;
   Resolved place = {};
@@ -36,7 +36,7 @@ struct FoundFile {
   };
   Standing standing = Standing::kGone;
   FileRow row = {};
-  NamePlace name = {};  // its first name, if it has any
+  NamePlace name = {};  // the file's first name, if any
   Resolved place = {};  // for kNamed: the resolved path, with hard links followed
 
   bool is_stale() const { return standing == Standing::kGone || standing == Standing::kMoved; }
@@ -59,7 +59,7 @@ InodeStatus status_of(const Tables& tables, InodeId directory, bool exact = fals
 WriteLayout write_layout(const Tables& tables, InodeId directory, const FileRow* row,
                          bool all_names = false);
 
-// The directory itself, and those above it.
+// Returns the directory and all its ancestors.
 std::vector<InodeId> directories_from(const Tables& tables, InodeId directory);
 // The settings of the bucket that is or holds the directory; the defaults outside buckets.
 BucketSettings bucket_above(const Tables& tables, InodeId directory);

@@ -11,11 +11,11 @@
 namespace dogfs::metadata {
 
 // The refusal for an operation of an evicted mount, or for a change under a file lock that the
-// mount has lost. Nothing: the operation may run.
+// mount has lost. Returns nothing if the operation may run.
 std::optional<InodeChanged> fence_of(const Tables& tables, const EntryContext& entry,
                                      const Operation& operation);
 
-// These two change only the sessions of the group that applies them.
+// AnnounceMount and EvictMount change only the sessions of the group that applies them.
 Response apply(Tables& tables, const EntryContext& entry, const AnnounceMount& operation);
 Response apply(Tables& tables, const EntryContext& entry, const EvictMount& operation);
 

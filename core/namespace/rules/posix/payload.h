@@ -1,6 +1,6 @@
 #pragma once
-// Payload: the new bytes of a WriteInode, wherever they are stored, as stretches. find() makes all
-// checks and writes nothing. Valid inside one log entry.
+// Payload: the new bytes of a WriteInode, wherever they are stored, as data ranges. find() makes
+// all checks and writes nothing. Valid inside one log entry.
 
 #include "core/namespace/rules/posix/block_transfer.h"
 #include "core/namespace/rules/posix/stretches.h"

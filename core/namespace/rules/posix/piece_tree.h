@@ -21,12 +21,12 @@ class PieceTree {
             bool keeps_bytes);
 
   uint64_t length() const { return length_; }
-  // The caller says here where the blocks of new stretches come from.
+  // The caller records here where the blocks of new data ranges come from.
   BlockTransfer& blocks() { return blocks_; }
 
-  // Cuts the file, or extends it by a hole.
+  // Truncates the file, or extends it by a hole.
   void resize(uint64_t length);
-  // Overwrites as many bytes as the stretches have. An offset behind the end leaves a hole.
+  // Overwrites the file at `offset` with the data ranges. An offset past the end leaves a hole.
   void replace(uint64_t offset, std::vector<Stretch> stretches);
 
   // Writes the spans, and updates the row's contents and content generation. Returns the ranges

@@ -1,7 +1,7 @@
 #pragma once
-// Stretch: a piece of a file together with its stored bytes, free of any row. Every file can be
-// read as stretches, whether its row has pieces or not. Pure functions; only the row given is
-// changed.
+// Stretch: a piece of a file together with its stored bytes, independent of any row. Every file can
+// be read as such data ranges, whether its row has pieces or not. Pure functions; only the row
+// given is changed.
 
 #include <functional>
 #include <span>
@@ -15,7 +15,7 @@ namespace dogfs::metadata {
 struct Stretch {
   Piece piece;
   std::string content = {};
-  std::vector<Extent> extents = {};  // their file offsets mean nothing
+  std::vector<Extent> extents = {};  // the extents' file offsets are unused
 
   uint64_t length() const { return piece.length; }
   // The number of entries that this range takes in a row.
@@ -34,22 +34,22 @@ bool fit_one_row(std::span<const Stretch> stretches);
 // The row's contents as ranges, without an open append block. An unencrypted range has at most one
 // extent.
 std::vector<Stretch> stretches_of(const FileRow& row);
-// The part of a row's stretches that lies in a range.
+// Returns the parts of a row's data ranges that fall within `range`.
 std::vector<Stretch> stretches_in(std::span<const Stretch> stretches, FileRange range);
-// Adds a stretch, or extends the last stretch if the new one continues it.
+// Appends a data range, or extends the last range if `next` continues it.
 void append_stretch(std::vector<Stretch>& stretches, Stretch next);
 
-// Both replace the row's pieces, content, extents and segments. store_whole() writes the form
-// without pieces, which all clients know. It returns false and changes nothing if that form cannot
-// express the ranges.
+// Both functions replace the row's pieces, content, extents and segments. store_whole() writes the
+// form without pieces, which all clients know. It returns false and changes nothing if that form
+// cannot express the ranges.
 void store_pieces(FileRow& row, std::span<const Stretch> stretches);
 bool store_whole(FileRow& row, std::span<const Stretch> stretches);
 
 // The invariant: the pieces use the row's extents exactly, and lie within its content.
 bool pieces_fit(const FileRow& row);
 
-// Gives the stretches of a range in order, through all spans, each with the row that holds it. The
-// first and the last stretch are not cut to the range. The visitor returns false to stop.
+// Visits in order the data ranges that overlap `range`, through all spans, each with its row. The
+// first and the last range are not clipped. The visitor returns false to stop.
 using StretchVisitor = std::function<bool(FileHandle holder, uint64_t offset, Stretch stretch)>;
 void visit_stretches(const Tables& tables, FileHandle file, const FileRow& row, FileRange range,
                      const StretchVisitor& visit);

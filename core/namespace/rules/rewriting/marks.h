@@ -1,6 +1,7 @@
 #pragma once
-// Marks: which blocks of a file are to get the storage policy of its directory (README.md). A step
-// is computed without a write, so the leader proposes only the steps that change a row.
+// Marks the blocks of a file that are to be converted to the storage policy of its directory
+// (README.md). A step is computed without a write, so the leader proposes only the steps that
+// change a row.
 
 #include <map>
 

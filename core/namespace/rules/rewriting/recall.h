@@ -26,7 +26,7 @@ class Recall {
   // Makes the row of a small, sealed file inline, and leaves any other row as it is. Zeros stand in
   // for bytes that were not read.
   void make_inline(const Tables& tables, FileRow& row);
-  // False: the rows must not be stored, and the leader has to read ranges().
+  // If false, the rows must not be stored, and the leader must first read ranges().
   bool is_complete() const { return is_complete_; }
   const std::vector<RecalledRange>& ranges() const { return ranges_; }
 

@@ -17,7 +17,7 @@ class Tables;
 // How many shards of `policy` must be durable before they may replace the block.
 uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
                            const placement::Policy& policy);
-// kPrecondition unless so many shards are durable on servers which are neither dead nor gone.
+// kPrecondition unless `needed` shards are durable on servers which are neither dead nor gone.
 Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards, uint32_t needed);
 
 struct RewriteTarget {
@@ -35,7 +35,7 @@ Result<std::vector<NodeId>> place_recoded(const Tables& tables, const BlockRow& 
 
 // Gives the row the AppendRow that holds its generations, unless it has one.
 AppendRow& generations_of(BlockRow& block);
-// For a BeginConversion of a block that is no log: gives the row its next generation.
+// For a BeginConversion of a block that is not an append log: gives the row its next generation.
 Result<> begin_recoding(Tables& tables, const BeginConversion& operation, BlockRow& block);
 
 }  // namespace dogfs::metadata

@@ -13,7 +13,7 @@ class Tables;
 
 // `root` is the root group. Snapshot numbers grow with the incarnation, so a recovery repeats none.
 SnapshotNumber next_snapshot_number(const Tables& root);
-// Whether the snapshot was deleted or given up. A replica that is behind says no.
+// Whether the snapshot was deleted or abandoned. A lagging replica returns false.
 bool is_snapshot_over(const Tables& root, SnapshotNumber number);
 Error no_such_snapshot(SnapshotNumber number);
 

@@ -1,7 +1,7 @@
 #pragma once
-// Admission: the demands of a directory on the bytes and names that enter it, whichever operation
-// brings them (../README.md#admission). Nothing here writes a row. Below kAdmissionVersion each
-// function decides as that cluster version did.
+// Admission: the requirements of a directory for the bytes and names that enter it, whichever
+// operation brings them (../README.md#admission). Nothing here writes a row. Below
+// kAdmissionVersion each function decides as that cluster version did.
 
 #include <span>
 #include <string_view>

@@ -8,7 +8,7 @@
 
 namespace dogfs::metadata {
 
-// `to` refers to the blocks of these extents instead of `from`.
+// Transfers the references to the blocks of `extents` from the file `from` to the file `to`.
 void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from, FileHandle to);
 
 Response apply(Tables& tables, const EntryContext& entry, const Copy& operation);

@@ -46,8 +46,7 @@ class Destination {
   FileHandle new_upload(Tables& tables) const;
   bool keeps_versions() const { return key_ && key_->keeps_versions(); }
 
-  // Where the attributes asked for come from. That decides whether the rights of a replaced file
-  // stay.
+  // The source of the requested attributes. It decides whether a replaced file's permissions stay.
   enum class Origin : uint8_t {
     kRequest,   // the old rights stay unless the request names a mode
     kSource,    // the source of a copy: the old rights stay

@@ -1,6 +1,6 @@
 #pragma once
-// The features that a cluster has, by its version and its contents. These questions are safe in a
-// rule: they read the settings, or they say yes where a no would need the other groups.
+// The features that a cluster has, by its version and its contents. These predicates are safe in a
+// rule: they read the settings, or they return true where false would need the other groups.
 
 #include <cstdint>
 
@@ -26,10 +26,10 @@ inline bool shares_work(const Tables& tables) { return tables.unguarded().shares
 // Whether one log entry may copy an object only if it has at most limits::kSharedPerEntry blocks.
 // A single group takes any number at once, because released gateways cannot copy in steps.
 inline bool bounds_object_copies(const Tables& tables) { return shares_work(tables); }
-// Rows of other groups can be used, at no further cost in log entries of this group.
+// Whether rows of other groups can be used, at no further cost in log entries of this group.
 inline bool in_transaction(const Tables& tables) { return tables.store().is_overlay(); }
 
-// False: the operation can skip its checks of versioning, of quotas, or of object locks.
+// If these return false, an operation can skip its checks of versioning, quotas or object locks.
 inline bool any_versioning(const Tables& tables) {
   return in_transaction(tables) || tables.local().objects().any_versioning();
 }

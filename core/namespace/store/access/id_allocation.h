@@ -21,7 +21,7 @@ Slot new_directory_slot(Tables& tables, Slot parent);
 Slot slot_of_name(const Tables& tables, InodeId directory, std::string_view name);
 // The slot whose outbox takes a file or a tree that an operation in the slot `applied_in` drops.
 Slot outbox_slot(const Tables& tables, Slot applied_in, InodeId dropped);
-// kUnsupported: no directory can be moved to this path.
+// Fails with kUnsupported if no directory can be moved to this path.
 Result<> check_place_of_tree(const Tables& tables, std::string_view path);
 
 }  // namespace dogfs::metadata

@@ -20,16 +20,16 @@ void put_version_id(Tables& tables, InodeId directory, std::string_view name, st
                     const VersionIdRow& row);
 ObjectPresence objects_below(const Tables& tables, InodeId directory);
 
-// The bucket's entry kOldVersions.
+// Looks up the bucket's directory kOldVersions.
 std::optional<DentryRow> find_old_versions(const Tables& tables, InodeId bucket);
 // Tells the groups of a shared bucket that it has no directory kOldVersions, if that is so.
 void settle_bucket(Tables& tables, InodeId bucket);
 
 bool is_multipart_upload(const Tables& tables, const MultipartUpload& upload);
-// The set has at least all multipart uploads in the directory `uploads`.
+// Returns a superset of the multipart uploads in the directory `uploads`.
 const std::set<MultipartUpload>& multipart_uploads(const Tables& tables, InodeId uploads);
 // The number for uploads_name() that puts a multipart upload, its parts and their blocks into the
-// stripe of the object's name. Nothing: use kUploads.
+// stripe of the object's name. Returns nothing if plain kUploads is to be used.
 std::optional<uint16_t> choose_uploads_number(const Tables& tables, InodeId bucket, InodeId parent,
                                               std::string_view name);
 

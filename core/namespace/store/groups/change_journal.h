@@ -20,7 +20,7 @@ class ChangeJournal {
 
   // Whether all writes after `since` are known. Asking makes the journal keep keys for a while.
   bool covers(LogIndex since) const;
-  // These two need covers(since).
+  // any_change() and changed() require covers(since).
   bool any_change(LogIndex since) const { return last_write_ > since; }
   bool changed(std::string_view begin, std::string_view end, LogIndex since) const;
 

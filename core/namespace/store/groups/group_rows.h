@@ -22,7 +22,7 @@ struct Appended {
   bool operator==(const Appended&) const = default;
 };
 
-// What a group keeps of its transactions, from kLocalGroupsVersion on.
+// The state that a group keeps from its past transactions, from kLocalGroupsVersion on.
 struct TransactionTraces {
   // The latest trash clock that the group has heard of. No name in the trash gets an earlier stamp.
   uint64_t stamp_floor = 0;
@@ -37,7 +37,7 @@ struct GroupRow {
   GroupId unconfirmed;        // the group that split off last, until it has committed; 0: none
   LogIndex expired_at;        // the latest entry that ended a session
   uint64_t order_offset = 0;  // added to the log index, it orders versions across groups
-  bool automatic = false;     // of the root group: groups split and move by themselves
+  bool automatic = false;     // root group only: groups split and move automatically
   Appended<TransactionTraces> traces = {};
   auto fields(this auto& self) {
     return std::tie(self.slots, self.unconfirmed, self.expired_at, self.order_offset,
@@ -59,10 +59,10 @@ constexpr std::pair<Naming, Naming> choices(Naming) { return {Naming::kAtHome, N
 // Marks a shared directory. Each group that overlaps `scope` holds its row and its name.
 struct SharedDirectory {
   SlotRange scope;
-  Slot named_in;  // the slot of its name
+  Slot named_in;  // the slot that stores the directory's name
   Naming naming = Naming::kAtHome;
   SlotRange stripes = {};
-  // Of a bucket: it has no directory kOldVersions, so no group needs to ask for that name.
+  // Set for a bucket that has no directory kOldVersions, so no group needs to ask for that name.
   Appended<bool> no_old_versions = {};
   auto fields(this auto& self) {
     return std::tie(self.scope, self.named_in, self.naming, self.stripes, self.no_old_versions);
@@ -80,7 +80,7 @@ struct SharedFile {
 };
 
 // How much a group may add below a shared directory with a quota, without asking other groups. The
-// credits of all groups together never exceed the room that the quota leaves.
+// credits of all groups together never exceed the unused part of the quota.
 struct Credit {
   uint64_t bytes = 0;
   uint64_t entries = 0;
@@ -99,7 +99,7 @@ struct TransactionId {
 
 struct KeyInterval {
   std::string begin;
-  std::string end;  // not included
+  std::string end;  // exclusive
 
   static KeyInterval of(std::string_view key) {
     return {std::string(key), std::string(key).append(1, '\0')};
@@ -134,7 +134,7 @@ struct Claim {
 };
 
 struct LockRow {
-  LogIndex since;  // tells this lock from one that a late duplicate request takes again
+  LogIndex since;  // distinguishes this lock from a lock retaken by a late duplicate request
   Claim claim;
   auto fields(this auto& self) { return std::tie(self.since, self.claim); }
 };
@@ -174,7 +174,7 @@ std::string credit(GroupId group, InodeId directory);
 // No row has this key. A writer takes a shared lock on it for each directory whose sum it changes,
 // and for directory 0 to say that it names them all.
 std::string intent(InodeId directory);
-// No row has this key either. Every change of the settings locks it, from kAgingVersion on.
+// A lock key without a row. Every change of the settings locks it, from kAgingVersion on.
 std::string tunables();
 TransactionId transaction_of(std::string_view tail);
 // All keys with this id and tag, whose tails begin with `prefix`. It must not end in 0xff.

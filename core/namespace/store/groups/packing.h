@@ -133,7 +133,7 @@ std::string pack(const T& value) {
   return std::move(out).take();
 }
 
-// kUnsupported for another format, kCorrupt for bytes that are no such value.
+// kUnsupported for another format, kCorrupt for bytes that do not decode as a T.
 template <class T>
 Result<T> unpack(std::string_view bytes) {
   Decoder in(bytes);

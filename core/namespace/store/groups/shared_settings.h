@@ -19,7 +19,7 @@ inline bool differ_in_shared(const SettingsRow& one, const SettingsRow& other) {
   return with_shared_of(one, other) != one;
 }
 
-// The change alters the meaning of operations, so no group may write until it has the outcome.
+// Whether the change alters the meaning of operations, so groups must await it before they write.
 inline bool differ_in_rules(const SettingsRow& one, const SettingsRow& other) {
   return one.settings.cluster_version != other.settings.cluster_version ||
          one.serves_mounts != other.serves_mounts;

@@ -17,7 +17,7 @@ inline constexpr uint64_t kSlotCounterEnd = uint64_t{1} << kCounterBits;
 
 class GroupIndex {
  public:
-  // For an overlay (../row_store.h), which counts the rows of all groups.
+  // Turns this into the index of an overlay (../row_store.h), which counts the rows of all groups.
   void become_overlay_of(const GroupIndex& own);
 
   const GroupRow& row() const { return group_; }
@@ -41,13 +41,13 @@ class GroupIndex {
   bool counts_name_of(InodeId directory) const;
 
   SlotRow slot(Slot slot) const;
-  // Whether a slot has so many unused ids. True for the slots of other groups.
+  // Whether a slot has `count` unused ids. True for the slots of other groups.
   bool has_inodes(Slot slot, uint64_t count = 1) const;
   bool has_blocks(Slot slot, size_t count) const;
   // The number of block ids that were ever allocated in the slots of this group.
   uint64_t blocks_given_out() const;
 
-  // For a group's row, a mark, a lock or a decision.
+  // Indexes a group's row, a mark, a lock or a decision. Sign 1 adds the row, and -1 removes it.
   void account(const key::Parsed& parsed, std::string_view value, int sign);
   // A slot's row that is only replaced needs no call with sign -1.
   void account_slot(Slot slot, std::string_view value, int sign);

@@ -19,7 +19,8 @@ class LeaseIndex {
  public:
   std::optional<SessionRow> session(ClientId client) const;
   const std::map<ClientId, SessionRow>& sessions() const { return sessions_; }
-  const std::map<FileHandle, OpenUpload>& uploads() const { return uploads_; }  // of every kind
+  // Leases of every kind.
+  const std::map<FileHandle, OpenUpload>& uploads() const { return uploads_; }
   size_t count(LeaseKind kind) const { return counts_[std::to_underlying(kind)]; }
   uint32_t pins_on(FileHandle file) const { return static_cast<uint32_t>(pins_.count(file)); }
   bool is_pinned(FileHandle file) const { return pins_.contains(file); }

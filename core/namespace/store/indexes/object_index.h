@@ -15,7 +15,7 @@ namespace dogfs::metadata {
 
 // A directory that is labelled with an object key, and holds the uploaded parts.
 struct MultipartUpload {
-  InodeId uploads;  // its parent
+  InodeId uploads;  // the upload directory's parent
   std::string key;
   InodeId id;
   auto operator<=>(const MultipartUpload&) const = default;

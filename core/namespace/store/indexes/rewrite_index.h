@@ -31,8 +31,8 @@ inline constexpr size_t kRewriteReasons = 7;
 class RewriteIndex {
  public:
   struct Key {
-    uint64_t live_percent = 0;  // of kSparse, so that the best gain comes first
-    uint64_t id = 0;            // of the block or the file
+    uint64_t live_percent = 0;  // set for kSparse, so that the sparsest block comes first
+    uint64_t id = 0;            // the block id or the file id
     auto operator<=>(const Key&) const = default;
   };
   struct Candidate {
@@ -65,7 +65,7 @@ class RewriteIndex {
  private:
   struct Counted {
     uint64_t live = 0;
-    uint64_t length = 0;  // 0 unless it is sealed
+    uint64_t length = 0;  // 0 unless the block is sealed
     LogIndex sparse_since;
     placement::Policy policy;
     bool movable = false;

@@ -16,7 +16,7 @@ namespace dogfs::metadata {
 class SpaceIndex {
  public:
   const Counters& counters() const { return counters_; }
-  // Without the figures that LocalRows::space() takes from other indexes.
+  // Excludes the figures that LocalRows::space() takes from other indexes.
   const SpaceCounts& counts() const { return counts_; }
   // The size of the keys and values, copies of other groups' rows included.
   uint64_t row_bytes() const { return row_bytes_; }
@@ -25,7 +25,7 @@ class SpaceIndex {
                const GroupIndex& groups);
   static Counters recount_counters(const BTreeView& rows, const GroupIndex& groups);
   static SpaceCounts recount_space(const BTreeView& rows, const GroupIndex& groups);
-  // After a restore, in which rows come before the row that says which slots the group owns.
+  // Recounts after a restore, in which rows may arrive before the row with the group's slots.
   void rebuild(const BTreeView& rows, const GroupIndex& groups);
 
  private:

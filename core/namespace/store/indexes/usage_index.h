@@ -21,12 +21,12 @@ struct DirectoryTraits {
   Layout layout;
   bool implied = false;  // the directory exists only for the object keys below it
   bool has_default_acl = false;
-  bool lets_all_enter = false;  // by its mode, and it has no ACL
+  bool lets_all_enter = false;  // the mode lets everyone enter, and there is no ACL
 };
 
 struct DirectorySummary {
   DirectoryTraits traits;
-  Use below;                    // of the names in this group; the directory itself is not counted
+  Use below;  // usage of this group's names below the directory, excluding the directory
   bool holds_parts = false;     // the directory is a multipart upload
   LogIndex use_changed_at;      // the latest log entry that changed `below`
   LogIndex holding_changed_at;  // the latest log entry that changed its ObjectPresence
@@ -57,14 +57,14 @@ struct UsageRecount {
 class UsageIndex {
  public:
   struct Totals {
-    uint64_t named_bytes = 0;  // of all files with a name, in removed trees too
+    uint64_t named_bytes = 0;  // total size of all linked files, including removed trees
     uint64_t part_bytes = 0;   // of the parts of multipart uploads
     bool operator==(const Totals&) const = default;
   };
 
   // Null if the directory has no row.
   const DirectorySummary* find(InodeId directory) const;
-  // These two give the defaults if the directory has no row.
+  // summary() and below() return the defaults if the directory has no row.
   const DirectorySummary& summary(InodeId directory) const;
   Use below(InodeId directory) const { return summary(directory).below; }
   uint32_t depth(InodeId directory) const;
@@ -87,12 +87,12 @@ class UsageIndex {
                    std::optional<bool> version);
   // Changes the sums of the directory and its ancestors. `guard` may be null.
   void count_upwards(InodeId directory, const Use& amount, int sign, LogIndex now, RowGuard* guard);
-  // Changes the route of count_upwards(), and no sum.
+  // Changes the ancestors that count_upwards() updates, without changing any usage total.
   void set_parent(InodeId directory, InodeId parent);
 
   // Visits each directory once. Directories in a cycle, which is corrupt, lack each other's sums.
   UsageRecount recount(const BTreeView& rows, const GroupIndex& groups) const;
-  // From the sums of the directories, which must be right.
+  // Recomputes the totals from the directories' usage, which must be correct.
   Totals recount_totals() const;
   void adopt(UsageRecount recounted);
 

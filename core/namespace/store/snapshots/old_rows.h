@@ -21,8 +21,8 @@ namespace dogfs::metadata {
 // A row as a snapshot shows it, with the directory or the name that it had at that time.
 struct OldRow {
   std::string value = {};  // empty: there was no such row
-  InodeId directory = {};  // of a file: the directory that had its name
-  std::string name = {};   // of a directory; empty if it had no visible name
+  InodeId directory = {};  // for a file: its parent directory at the time
+  std::string name = {};   // for a directory: its name at the time; empty if hidden
 
   bool exists() const { return !value.empty(); }
   auto fields(this auto& self) { return std::tie(self.value, self.directory, self.name); }
@@ -42,7 +42,7 @@ std::string tree_snapshot(SnapshotNumber number);
 // Old rows sort by `key`, and then by number. `key` has at least an id and a tag.
 std::string old_row(std::string_view key, SnapshotNumber number);
 KeyInterval all_old_rows();
-// Parses the tail of an old row's key. Nothing: the tail is malformed.
+// Parses the tail of an old row's key. Returns nothing if the tail is malformed.
 std::optional<OldKey> old_key_in(std::string_view tail);
 // These two parse the whole key of an old row, which must be valid.
 OldKey old_key_of(std::string_view old);

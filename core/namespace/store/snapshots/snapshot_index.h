@@ -19,7 +19,7 @@ struct SnapshotIndex {
   std::map<SnapshotNumber, TreeSnapshot> records;
   SnapshotNumber highest = 0;                // the latest snapshot that this group has begun
   std::map<BlockId, uint32_t> named_blocks;  // the number of extents of old rows in each block
-  std::set<BlockId> held_blocks;             // no file refers to them, but a snapshot may
+  std::set<BlockId> held_blocks;             // blocks that no file uses, but a snapshot may
   // Files whose name is outside their home directory, with the directory of that name.
   std::multiset<std::pair<InodeId, InodeId>> moved_files;
   // No row of a tree has changed since `highest` began. A restart forgets this, so no log entry may
