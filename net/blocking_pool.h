@@ -1,10 +1,10 @@
 #pragma once
-// BlockingPool: threads for calls of the operating system that may last for ever: on the files of a
-// disk that hangs, or for names whose server is silent. Owned by a process; it runs jobs as
-// PoolCompute does. A thread is started when there is a job for it, up to a limit.
+// BlockingPool: threads for system calls that may block forever, such as I/O on a hung disk or a
+// lookup at an unresponsive name server. Owned by a process; it runs jobs as PoolCompute does.
+// Threads are started on demand, up to a limit.
 //
-// Nobody waits here for a call: threads that are in one when the pool is destroyed are left behind
-// and end by themselves. Who must know that a job is over asks the gate.
+// The destructor does not wait: threads that are still in a call are left to end by themselves. Use
+// the Gate to learn whether a job has ended.
 
 #include <memory>
 
@@ -19,7 +19,7 @@ class BlockingPool final : public Compute {
   // `held` lives until the last thread has ended.
   BlockingPool(size_t threads_max, std::shared_ptr<Gate> gate,
                std::shared_ptr<const void> held = nullptr);
-  ~BlockingPool() override;  // jobs that have not begun never will
+  ~BlockingPool() override;  // jobs that have not started are dropped
   BlockingPool(const BlockingPool&) = delete;
   BlockingPool& operator=(const BlockingPool&) = delete;
 

@@ -20,11 +20,11 @@ namespace dogfs::net {
 
 class ProcessTelemetry final : public Telemetry, public Log {
  public:
-  // `log` outlives it.
+  // `log` must outlive this object.
   explicit ProcessTelemetry(Log& log);
   ~ProcessTelemetry() override;
 
-  // Appends to the file, and begins another when it is large. kIo.
+  // Appends audit records to the file, and rotates it when it grows large. Fails with kIo.
   Result<void> open_audit_log(const std::string& path);
 
   bool enabled(LogLevel level) const override { return log_.enabled(level); }
@@ -47,7 +47,7 @@ class ProcessTelemetry final : public Telemetry, public Log {
   const WallTime started_;
   std::unique_ptr<spdlog::logger> audit_;
   std::atomic<uint64_t> audit_failures_ = 0;
-  mutable std::mutex mutex_;  // of what follows
+  mutable std::mutex mutex_;  // guards the members below
   Ring lines_;
   Ring steps_;
   uint64_t last_number_;

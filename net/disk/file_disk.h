@@ -1,7 +1,7 @@
 #pragma once
 // FileDisk: one data directory of a process, with threads of its own (disk_calls.h). Calls own the
-// bytes and the open file they work on, so a File may be destroyed while they run; not longer than
-// the disk lives, which counts what they sync.
+// bytes and the open file they work on, so a File may be destroyed while they run. A File must not
+// outlive the disk, which counts its syncs.
 
 #include <memory>
 #include <string>
@@ -28,10 +28,10 @@ class FileDisk final : public Disk {
   void abandon(const std::string&) override { calls_->abandon(); }
   Task<Result<void>> reattach() override;
 
-  // Of files and directories, begun so far.
+  // The number of file and directory syncs begun so far.
   uint64_t syncs() const { return syncs_; }
-  // The process dies: no further call begins, and others may have the directory, unless a call
-  // hangs until then. It would write into what they do.
+  // Called when the process dies. Starts no further call, and unlocks the directory, unless a call
+  // still hangs at `until`: that call could overwrite the next owner's data.
   void end(DiskCalls::Deadline until) {
     if (calls_->end(until)) root_->unlock();
   }

@@ -18,19 +18,18 @@ class RootDirectory {
   // kUnavailable while another process uses it. With an empty path every later call fails: a
   // process without a disk.
   static Result<std::shared_ptr<RootDirectory>> open(std::string path);
-  // `known` if the path still leads to that directory, else the directory that is there now. Makes
-  // none.
+  // Returns `known` if the path still leads to that directory, or else opens the directory that is
+  // there now. Never creates a directory.
   static Result<std::shared_ptr<RootDirectory>> reopen(std::shared_ptr<RootDirectory> known,
                                                        std::string path);
 
-  // Lets another process have the directory; for one that lives on after its death.
+  // Releases the directory's lock, for a Process that is killed while the program keeps running.
   void unlock();
-  // The disk is one of this machine. What the kernel has of it in memory is there at once.
+  // Whether the disk is local, so that reads of cached data never block.
   bool is_local() const { return is_local_; }
 
-  // See core/env/disk.h.
-  // The same for reading, when all that is needed to find the file is in the kernel's memory.
-  // Nothing otherwise, or when it fails.
+  // Opens a file for reading if the kernel can resolve its path from cache; otherwise, or on
+  // failure, returns null. The other calls are as in core/env/disk.h.
   std::shared_ptr<OpenFile> open_cached(const std::string& path) const;
   Result<std::shared_ptr<OpenFile>> open_file(std::string path, OpenMode mode) const;
   Result<void> rename(std::string from, std::string to) const;

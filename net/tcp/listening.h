@@ -20,7 +20,7 @@ struct ListeningPlace {
   // then listen on all interfaces, because other machines will use that name.
   bool everywhere = false;
 };
-// Looks a name up. kInvalid: it has no address.
+// Resolves the host to listen on. Fails with kInvalid if it has no address.
 Result<ListeningPlace> find_listening_place(const std::string& host);
 
 // Opens an acceptor for each of the addresses that this machine has, all on the same port. With

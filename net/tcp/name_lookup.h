@@ -1,7 +1,7 @@
 #pragma once
 // NameLookup: resolves host names through the operating system (/etc/hosts, DNS). Each name gets a
-// thread of its own, so a silent DNS server delays neither other names nor the program's exit.
-// A NameCache keeps the answers. Owned by the process's network; one thread.
+// thread of its own, so an unresponsive DNS server delays neither other names nor the program's
+// exit. A NameCache keeps the answers. Owned by the process's network; one thread.
 
 #include <memory>
 #include <string>

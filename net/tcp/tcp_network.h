@@ -21,7 +21,7 @@ namespace dogfs::net {
 class Gate;
 class MutualTls;
 
-// Where servers are now that were somewhere else when a cluster recorded their addresses.
+// Maps the addresses that a cluster has recorded to the new addresses of servers that have moved.
 using MovedServers = std::map<Address, Address>;
 
 class TcpNetwork final : public Network {
@@ -33,14 +33,14 @@ class TcpNetwork final : public Network {
         names_(std::move(gate)),
         moved_(std::move(moved)),
         sharing_(sharing) {}
-  // The Env is made after the parts of which it consists.
+  // Not a constructor argument, because the Env is constructed after its network.
   void attach(Env& env) { env_ = &env; }
 
   bool knows(const std::string& host) const override;
   Task<Result<void>> resolve(std::string host) override;
   Task<Result<Stream>> connect(Address address) override;
-  // The same to a numeric address. `enclose` runs the step that opens the socket, perhaps in
-  // another network namespace.
+  // connect_within() connects to a numeric address. `enclose` runs the step that opens the socket,
+  // perhaps in another network namespace.
   using Enclosure = std::function<void(const std::function<void()>& open)>;
   Task<Result<Stream>> connect_within(Address address, Enclosure enclose);
   // The name of this machine may stand for an address that no other machine reaches (Debian has it

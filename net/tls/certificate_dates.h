@@ -16,7 +16,7 @@ struct CertificateDates {
   int64_t begins = 0;
   int64_t ends = 0;
 
-  // kInvalid, with a message that begins with `subject`.
+  // Fails with kInvalid outside the validity period. The message begins with `subject`.
   Result<void> check(int64_t now, std::string_view subject) const;
 };
 

@@ -9,7 +9,7 @@ namespace dogfs::net {
 class TlsCarrier : public Socket {
  public:
   // Reads the bytes that have arrived, into a buffer that is not empty. 0 without an error: there
-  // are none yet. No read may be under way.
+  // are none yet. No read may be in flight.
   virtual size_t read_at_once(asio::mutable_buffer into, error_code& error) = 0;
   // False if read_at_once() is known to find nothing.
   virtual bool may_have_bytes() const = 0;

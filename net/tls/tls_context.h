@@ -23,14 +23,14 @@ class TlsServer {
   TlsServer(Env& env, std::string certificate, std::string key)
       : env_(env), certificate_(std::move(certificate)), key_(std::move(key)) {}
 
-  // Before the first stream. kInvalid names the file and what is wrong with it.
+  // Call it before the first stream. A kInvalid error names the file and its fault.
   Result<void> load();
   // A chain in PEM. Servers with the same `series` resume each other's sessions. kInvalid.
   Result<void> use(const std::string& chain, evp_pkey_st* key, const std::string& series);
-  // Follows the files, and logs when the certificate has expired. secure() does that, too.
+  // Reloads changed files, and logs when the certificate has expired. secure() does that, too.
   void refresh();
   Stream secure(Stream stream);
-  // The earliest end in the chain that is served, in seconds since 1970.
+  // The earliest expiry in the chain that is served, in seconds since 1970.
   int64_t expires() const { return expires_; }
 
  private:
@@ -42,7 +42,7 @@ class TlsServer {
   const std::string certificate_;
   const std::string key_;
   std::string loaded_;               // the stamp of the files at the last attempt
-  std::optional<int64_t> retry_at_;  // the files become valid then
+  std::optional<int64_t> retry_at_;  // when a certificate that is not yet valid becomes valid
   int64_t expires_ = 0;
   bool expiry_logged_ = false;
   std::shared_ptr<ssl_ctx_st> context_;
@@ -53,13 +53,13 @@ class TlsClient {
  public:
   TlsClient(Env& env, std::string host) : env_(env), host_(std::move(host)) {}
 
-  // Before the first stream. `authorities`: a file in PEM; empty: those of the system. kInvalid.
+  // Call it before the first stream. `authorities` is a PEM file, or "" for the system's. kInvalid.
   Result<void> load(const std::string& authorities);
   // The server has to prove that it is the host.
   Stream secure(Stream stream);
-  // Why TLS ended a stream last; empty: it never did.
+  // The last TLS error that ended a stream; empty if there was none.
   const std::string& failure() const { return failure_; }
-  // The earliest end among the authorities of the file that were valid at load().
+  // The earliest expiry among the authorities of the file that were valid at load().
   std::optional<int64_t> expires() const { return expires_; }
 
  private:

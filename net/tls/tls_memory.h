@@ -45,7 +45,7 @@ class Ciphertext {
 
   bool empty() const { return begin_ == end_; }
   std::span<const char> bytes() const { return {bytes_.get() + begin_, end_ - begin_}; }
-  // Borrows a block, and gives the space behind the bytes. This may move them.
+  // Borrows a block, and returns the free space after the queued bytes, which may be moved.
   std::span<char> space();
   void filled(size_t count) { end_ += count; }
   // False if the block is full.

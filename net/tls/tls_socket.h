@@ -17,11 +17,11 @@ namespace dogfs::net {
 
 class TlsSocket final : public Socket {
  public:
-  // Of the contents of a record. It is no multiple of a page: see "Offsets" in the README. With the
-  // byte of its type it fills the steps of OpenSSL's AES-GCM, which have 96 bytes.
+  // The plaintext size of a record. It is not a multiple of a page: see "Offsets" in the README.
+  // Together with the content-type byte, it is a multiple of OpenSSL's 96-byte AES-GCM step.
   static constexpr size_t kRecordBytes = 170 * 96 - 1;
 
-  // Takes over `session`, which is set to accept or to connect. `failed` hears why TLS ended it.
+  // Takes over `session`, which is set to accept or to connect. `failed` gets any fatal TLS error.
   // The socket of `stream` is a TlsCarrier.
   TlsSocket(Operations& operations, Stream stream, ssl_st* session,
             std::shared_ptr<TlsMemory> memory, std::function<void(std::string)> failed);
@@ -40,8 +40,8 @@ class TlsSocket final : public Socket {
 
   // Completes without an error, when the handshake is done or has failed.
   void handshake(OperationRef op);
-  // After that: keeps what the peer showed, for proof(). kUnavailable says why the handshake
-  // failed.
+  // Call it after handshake(): stores the peer's certificates for proof(). If the handshake failed,
+  // returns kUnavailable with the reason.
   Result<void> take_proof();
 
  private:
@@ -50,7 +50,7 @@ class TlsSocket final : public Socket {
   std::optional<TlsProof> proof_;
 };
 
-// The first of OpenSSL's errors of this thread, which are then forgotten.
+// Returns the first error in this thread's OpenSSL error queue, and clears the queue.
 std::string take_tls_error();
 
 }  // namespace dogfs::net
