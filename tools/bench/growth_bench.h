@@ -14,7 +14,7 @@ namespace dogfs::tool {
 class Output;
 
 struct GrowthBenchOptions {
-  std::filesystem::path directory;  // empty: a temporary one
+  std::filesystem::path directory;  // empty: a temporary directory
   uint64_t files = 1'000'000;
   uint32_t in_flight = 64;
 };

@@ -1,7 +1,7 @@
 #pragma once
 // `dogfs bench mount`: ordinary programs on a mount of a local cluster (3 metadata and 6 chunk
-// servers, rs-4-2). Trees stand beside another directory and a NullMount, large files beside the
-// native client, and small writes into a large file beside those into a small file. It needs
+// servers, rs-4-2). Trees are compared with another directory and a NullMount, large files with the
+// native client, and small writes into a large file with those into a small file. It needs
 // /dev/fuse.
 
 #include <cstdint>
@@ -17,9 +17,9 @@ namespace dogfs::tool {
 class Output;
 
 struct MountBenchOptions {
-  std::filesystem::path directory;         // empty: a temporary one
+  std::filesystem::path directory;         // empty: a temporary directory
   std::filesystem::path peer;              // a directory of another file system; empty: a local one
-  std::filesystem::path repository = ".";  // of git; its HEAD is the tree
+  std::filesystem::path repository = ".";  // a git repository, whose HEAD is the test tree
   std::vector<std::string> parts = {"tree", "sequential", "random"};
   uint64_t sequential_bytes = limits::kGiB;
   uint64_t small_bytes = 100 * limits::kMiB;

@@ -1,8 +1,8 @@
 #pragma once
 // The benchmark of repair: chunk servers are killed and their directories deleted, and the time is
-// taken until every block has all its shards again: with no other load, and beside gets at a fifth
-// of what the cluster can do, whose latency is compared with that of before. Beside it the null
-// system moves the bytes that a repair has to.
+// taken until every block has all its shards again: with no other load, and during gets at a fifth
+// of the cluster's capacity, whose latency is compared with the latency before. As a baseline, the
+// null system moves as many bytes as the repair.
 
 #include <cstdint>
 #include <filesystem>
@@ -15,14 +15,14 @@ namespace dogfs::tool {
 class Output;
 
 struct RepairBenchOptions {
-  std::filesystem::path directory;          // empty: a temporary one
-  uint64_t bytes = 2 * limits::kGiB;        // of all files
-  uint64_t file_bytes = 64 * limits::kMiB;  // of each
+  std::filesystem::path directory;          // empty: a temporary directory
+  uint64_t bytes = 2 * limits::kGiB;        // total size of all files
+  uint64_t file_bytes = 64 * limits::kMiB;  // size of each file
   uint32_t servers = 8;                     // chunk servers
-  uint32_t lost = 1;                        // of them, at once
+  uint32_t lost = 1;                        // chunk servers lost at the same time
 };
 
-// Leaves nothing behind, as run_data_bench.
+// Removes all its files and processes, even after a signal, like run_data_bench().
 Result<void> run_repair_bench(Output& output, const RepairBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

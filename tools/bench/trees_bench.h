@@ -1,8 +1,8 @@
 #pragma once
 // The benchmark of whole directories: many small files, and a tree of large ones, each put and got
-// by one command to a local cluster of its own (3 metadata and 6 chunk servers, rs-4-2), beside
-// `cp -r` and commands for single files. All are the programs that people type, so their start is
-// part of it. What comes back is compared with what went in.
+// by one command to a local cluster of its own (3 metadata and 6 chunk servers, rs-4-2), compared
+// with `cp -r` and commands for single files. The real programs are run, so their start is measured
+// too. Fetched files are compared with their sources.
 
 #include <cstdint>
 #include <filesystem>
@@ -15,10 +15,10 @@ namespace dogfs::tool {
 class Output;
 
 struct TreesBenchOptions {
-  std::filesystem::path directory;          // empty: a temporary one
-  uint32_t files = 10'000;                  // small ones
-  uint64_t file_bytes = 4 * limits::kKiB;   // of each
-  uint64_t large_bytes = 2 * limits::kGiB;  // of the tree of large ones
+  std::filesystem::path directory;          // empty: a temporary directory
+  uint32_t files = 10'000;                  // number of small files
+  uint64_t file_bytes = 4 * limits::kKiB;   // size of each small file
+  uint64_t large_bytes = 2 * limits::kGiB;  // total size of the tree of large files
   uint32_t single = 100;                    // files that get a command each
   uint32_t rounds = 1;
 };

@@ -43,7 +43,7 @@ struct Reply {
 struct Request {
   const char* verb = "";  // with the path, names the request in pictures of simulated runs
   std::string path = {};
-  bool changes = false;  // the namespace or a file, so its outcome can be unknown
+  bool changes = false;  // the request modifies data, so its outcome can be unknown
   bool opens = false;    // the reply's number is a handle, which the caller must release
   // Runs in the loop. The Request outlives the task.
   std::function<Task<Result<Reply>>(BlockingClient::Worker&)> perform;
@@ -51,7 +51,7 @@ struct Request {
 
 class Call {
  public:
-  using Patience = std::optional<std::chrono::milliseconds>;  // absent: without end
+  using Patience = std::optional<std::chrono::milliseconds>;  // absent: wait forever
 
   explicit Call(Request begun) : request(std::move(begun)) {}
 
@@ -71,7 +71,7 @@ class Call {
     changed_.notify_all();
   }
 
-  // These belong to the loop until the call has ended.
+  // Only the event loop may use these members until the call has ended.
   Request request;
   std::optional<Result<Reply>> outcome;
   Nursery* performer = nullptr;

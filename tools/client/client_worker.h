@@ -49,9 +49,9 @@ class BlockingClient::Worker {
   Reply call(Request request);
   // Closes an open file or abandons an upload, and does not wait for that.
   void release(uint64_t handle);
-  // Ends the calls under way, and refuses later ones.
+  // Ends the calls in flight, and refuses later calls.
   virtual void shut_down() = 0;
-  // This process is a fork, and the loop runs only in its parent. Nothing here may be touched.
+  // Whether this process is a fork whose parent runs the loop. The worker must then not be used.
   virtual bool is_inherited() const { return false; }
   // After a call has failed: throws Killed if a simulated fault has killed the program meanwhile.
   virtual void check_program_lives() {}
@@ -60,21 +60,21 @@ class BlockingClient::Worker {
 
   Env& env() { return *env_; }
   nodes::Client& client() { return *client_; }
-  // Reads the tree snapshot of this name that has the path; without a name, the present.
+  // A client that reads the named tree snapshot containing `path`, or the live tree without a name.
   Task<Result<nodes::Client*>> reader(std::string path, std::string snapshot);
   const nodes::ClientOptions& options() const { return options_; }
   Task<Result<uint64_t>> append(std::string path, Buffer record);
-  // Both give a new handle. An upload begins to run.
+  // Both overloads return a new handle. The upload overload also starts the upload.
   uint64_t keep(std::shared_ptr<nodes::OpenFile> file);
   uint64_t keep(const std::shared_ptr<Upload>& upload);
-  // kClosed: the handle was released, or belongs to an earlier life of the client.
+  // kClosed: the handle was released, or belongs to an earlier run of the client.
   Result<std::shared_ptr<nodes::OpenFile>> file(uint64_t handle) const;
   Result<std::shared_ptr<Upload>> upload(uint64_t handle) const;
 
  protected:
   // The root task of the loop.
   Task<> serve_in(Env& env);
-  // When the root task was destroyed, and before its Env goes.
+  // Call it after the root task is destroyed, and before its Env is.
   void leave_env();
   // From any thread: has the loop run the action.
   virtual void post(std::function<void()> action) = 0;
@@ -83,7 +83,7 @@ class BlockingClient::Worker {
   class EndsCall;
   using Action = std::move_only_function<void()>;
 
-  // False: the client takes no more calls.
+  // Queues an action for the loop. Returns false if the client accepts no more calls.
   bool enter(Action action);
   std::vector<Action> take_actions();
   Task<> serve();
@@ -101,7 +101,7 @@ class BlockingClient::Worker {
   std::map<uint64_t, std::shared_ptr<Upload>> uploads_;
   uint64_t last_handle_ = 0;
   std::optional<Event> wake_;
-  std::mutex mutex_;  // of the following
+  std::mutex mutex_;  // guards the members below
   bool serving_ = false;
   std::vector<Action> actions_;
 };

@@ -22,40 +22,40 @@ struct Range {
 
 Request put(std::string path, std::string_view bytes, WriteOptions options);
 Request put(std::string path, nodes::ByteSource& source, WriteOptions options);
-// number: the handle of an upload.
+// Reply::number is the handle of the new upload.
 Request create(std::string path, WriteOptions options);
 Request write(uint64_t upload, std::string_view bytes);
 Request commit(uint64_t upload);
-// number: where the record begins.
+// Reply::number is the record's offset in the file.
 Request append(std::string path, std::string_view record);
 
 // `snapshot` names a tree snapshot of a directory at or above the path; empty: the present.
 
-// number: how many bytes. Without a sink also bytes.
+// Reply::number is the count of bytes read. Without a sink, Reply::bytes holds them.
 Request get(std::string path, Range range, std::string customer_key, nodes::ByteSink* sink,
             std::string snapshot = {});
-// number: the handle. entries: one, with the size. text: differs for any two files, and after a
-// write in place.
+// Reply::number is the handle, and Reply::entries has one entry with the size. Reply::text
+// identifies the content: it differs between files, and after a write in place.
 Request open(std::string path, bool hold, std::string customer_key, std::string snapshot = {});
-// number: how many bytes.
+// Reply::number is the count of bytes read.
 Request read(uint64_t file, uint64_t offset, char* into, size_t length);
 
-// entries: one.
+// Reply::entries has one entry.
 Request stat(std::string path, std::string snapshot = {});
-// entries: up to `count` that are named after `after`. number: 1 if more follow.
+// Reply::entries has up to `count` names after `after`. Reply::number is 1 if more follow.
 Request list(std::string path, std::string after, size_t count, std::string snapshot = {});
 
 Request make_directory(std::string path, bool parents);
-// text: a warning, or empty. Of the options `if_absent` and `parents` count.
+// Reply::text is a warning, or empty. Only the options `if_absent` and `parents` apply.
 Request rename(std::string from, std::string to, WriteOptions options);
-// Of the options the conditions and `parents` count.
+// Only the options `if_absent`, `if_version` and `parents` apply.
 Request copy(std::string from, std::string to, WriteOptions options);
 Request remove(std::string path, bool recursive, std::string if_version);
 
-// text: a warning, or empty.
+// Reply::text is a warning, or empty.
 Request create_snapshot(std::string path, std::string name);
 Request delete_snapshot(std::string path, std::string name);
-// entries: the snapshots at, above and below the path, with their directories as link targets.
+// Reply::entries has the snapshots at, above and below the path; link_target is the directory.
 Request list_snapshots(std::string path);
 
 }  // namespace dogfs::requests

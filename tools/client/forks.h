@@ -1,7 +1,7 @@
 #pragma once
 // Makes fork() safe for a program with clients. A child has only the thread that forked, so a lock
 // that another thread held, such as one of OpenSSL's, would stay held there for ever. Therefore the
-// threads of all clients rest between two pieces of work while the process is copied.
+// threads of all clients pause between two pieces of work while the process is copied.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace net {
 class Loop;
 }
 
-// The loop and its pool rest during each fork while this object lives.
+// The loop and its pool pause during each fork while this object lives.
 class RestsDuringForks {
  public:
   RestsDuringForks(net::Loop& loop, size_t compute_threads);

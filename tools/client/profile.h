@@ -16,19 +16,19 @@
 
 namespace dogfs {
 
-// In the directory of a local cluster.
+// The name of the admin's profile in the directory of a local cluster.
 inline constexpr std::string_view kAdminProfileName = "admin.profile";
 
 struct Profile {
   trust::ClientCredentials credentials;
   ClusterId cluster;             // 0: not known
   std::vector<Address> servers;  // metadata servers, by which the profile is found
-  std::filesystem::path file;    // empty: it comes from variables
+  std::filesystem::path file;    // empty: the profile comes from environment variables
 
   std::string text() const;
   // kNotFound; kDenied, also when others may read or change the file; kInvalid.
   static Result<Profile> read(const std::filesystem::path& file);
-  // "DOGFS_ACCESS_KEY", or the path.
+  // The profile's origin, for messages: "DOGFS_ACCESS_KEY", or the path of its file.
   std::string source() const;
 };
 
@@ -38,14 +38,14 @@ Result<std::optional<Profile>> profile_of_variables();
 
 // Where `dogfs login` keeps the profile of this cluster; empty without a home directory.
 std::filesystem::path login_file(ClusterId cluster);
-// That file, if there is one. Without an id: the newest that shares a server.
+// The cluster's login file, if any. Without a cluster id: the newest login that shares a server.
 std::optional<std::filesystem::path> find_login(ClusterId cluster,
                                                 const std::vector<Address>& servers);
 
 // The first of: the variables; the login; the admin's profile of the local cluster in `directory`,
-// in DOGFS_CLUSTER or of the last `cluster up`, if that is the cluster. Nothing: the client has no
-// key. A profile that cannot be used is an error, never passed over. DOGFS_FINGERPRINT takes
-// the place of the profile's authorities.
+// in DOGFS_CLUSTER or of the last `cluster up`, if that is the cluster. Returns nothing if the
+// client has no key. A profile that cannot be used is an error, never passed over.
+// DOGFS_FINGERPRINT takes the place of the profile's authorities.
 Result<std::optional<Profile>> find_profile(ClusterId cluster, const std::vector<Address>& servers,
                                             const std::filesystem::path& directory = {});
 

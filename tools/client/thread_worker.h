@@ -17,14 +17,14 @@ namespace dogfs {
 struct ClientSetup {
   nodes::ClientOptions options;
   std::optional<Profile> profile = {};    // absent: the cluster is open
-  std::map<Address, Address> moved = {};  // where servers are that the cluster knows elsewhere
+  std::map<Address, Address> moved = {};  // maps recorded server addresses to the current addresses
 };
 
 // Connects when it is first used. In a fork of the process the worker refuses calls, and is never
 // destroyed. Errors of trust_of().
 Result<std::shared_ptr<BlockingClient::Worker>> start_worker(ClientSetup setup);
 
-// "host:port,host:port". kInvalid.
+// Parses "host:port,host:port". Fails with kInvalid.
 Result<std::vector<Address>> parse_servers(std::string_view text);
 
 }  // namespace dogfs

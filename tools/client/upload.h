@@ -18,7 +18,7 @@ class Upload final : private nodes::ByteSource {
   Upload(Env& env, std::string path, nodes::PutOptions options)
       : path_(std::move(path)), options_(std::move(options)), changed_(env) {}
 
-  // The put. It ends after commit() or abandon(), or with an error.
+  // Runs the put, which ends after commit() or abandon(), or with an error.
   static Task<> run(std::shared_ptr<Upload> upload, nodes::Client& client);
 
   // Copies the bytes, which the caller keeps meanwhile. Errors of the put so far. After a write
@@ -42,7 +42,7 @@ class Upload final : private nodes::ByteSource {
   Event changed_;
   std::string filling_;
   Buffer draining_;
-  bool writing_ = false;  // a write is under way, or was cancelled
+  bool writing_ = false;  // a write is in flight, or was cancelled
   bool committed_ = false;
   std::optional<Error> failure_;
   bool stored_ = false;

@@ -14,7 +14,7 @@
 namespace dogfs::tool {
 
 struct HttpsPlan {
-  std::string certificate;  // files
+  std::string certificate;  // `certificate` and `key` are paths of files
   std::string key;
   std::vector<std::string> names;  // for a certificate from the cluster
 

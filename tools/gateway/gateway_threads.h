@@ -17,11 +17,11 @@ struct GatewayPlan {
   uint32_t threads = 1;
   uint64_t memory = 0;  // of all threads together
   HttpsPlan https;
-  trust::ClientCredentials credentials = {};  // each thread makes its own Trust of them
-  std::string provider_authorities = {};      // a file in PEM; empty: those of the system
+  trust::ClientCredentials credentials = {};  // each thread builds its own Trust from these
+  std::string provider_authorities = {};      // a PEM file; empty: the system's authorities
 };
 
-// Until a signal ends it; gives that signal. An error of any thread ends all.
+// Runs the gateway until a signal, which it returns. An error in any thread ends all threads.
 Result<int> run_gateway(net::Runtime::Options runtime, GatewayPlan plan);
 
 }  // namespace dogfs::tool

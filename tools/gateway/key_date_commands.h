@@ -9,7 +9,7 @@
 
 namespace dogfs::tool {
 
-// "90d" from now, in seconds since 1970; absent for "never". kInvalid.
+// Parses a lifetime such as "90d" into seconds since 1970; absent for "never". kInvalid.
 Result<std::optional<int64_t>> parse_key_expiry(Env& env, std::string_view text);
 Task<Result<void>> list_access_keys(Context context);
 void add_key_expire_command(CLI::App& keys, Output& output);

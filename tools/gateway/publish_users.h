@@ -1,6 +1,6 @@
 #pragma once
 // For `dogfs admin security`: lets the access keys of all users serve native clients, under the
-// authority that the command believes. It may be repeated, and cut off anywhere.
+// authority that the command trusts. It may be repeated, and interrupted anywhere.
 
 #include <string>
 #include <vector>

@@ -30,7 +30,7 @@ struct SsoFlags {
 
   // The flags outlive the command.
   void add_to(CLI::App& command);
-  // Without the client secret and TLS. kInvalid.
+  // The options, except for the client secret and TLS. Fails with kInvalid.
   Result<nodes::SsoOptions> options() const;
   // From the file, or else from DOGFS_OIDC_CLIENT_SECRET; empty: there is none.
   Result<std::string> read_client_secret() const;

@@ -1,6 +1,6 @@
 #pragma once
-// Of `dogfs admin`: who may use the gateways: users with their access keys, groups, and policies. A
-// secret is printed once, when it is made.
+// The `dogfs admin` commands that control access to the gateways: users with their access keys,
+// groups, and policies. A secret is printed once, when it is made.
 
 namespace CLI {
 class App;
@@ -10,7 +10,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// `admin` is the command that they are part of.
+// Adds the commands as subcommands of `admin`.
 void add_user_commands(CLI::App& admin, Output& output);
 
 }  // namespace dogfs::tool

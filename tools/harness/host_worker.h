@@ -31,7 +31,7 @@ class HostWorker final : public BlockingClient::Worker {
 
   const std::shared_ptr<Stage> stage_;
   Host* host_ = nullptr;
-  std::shared_ptr<bool> serves_ = std::make_shared<bool>(true);  // for events of the world
+  std::shared_ptr<bool> serves_ = std::make_shared<bool>(true);  // checked by queued world events
 };
 
 }  // namespace dogfs::sim

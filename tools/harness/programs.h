@@ -21,7 +21,7 @@ class Injector;
 
 enum class Loss : uint8_t { kNone, kReply, kRequest };
 
-// Follows the name of a call in pictures.
+// The suffix for a call's name in pictures of a run.
 inline std::string_view words_of_loss(Loss loss) {
   if (loss == Loss::kNone) return "";
   return loss == Loss::kReply ? " (its reply is lost)" : " (the request is lost)";
@@ -42,7 +42,7 @@ class Programs {
   void remove(Host& host);
   Host* find(const std::string& name) const;
 
-  // kInvalid.
+  // Queues the fault. Fails with kInvalid if it is malformed.
   Result<void> inject(const ProgramFault& fault);
   void withdraw_faults() { waiting_.clear(); }
 
@@ -69,7 +69,7 @@ class Programs {
   Injector& injector_;
   std::map<std::string, Program> programs_;
   std::list<ProgramFault> waiting_;
-  std::deque<Fault> pauses_;  // the injector refers to them
+  std::deque<Fault> pauses_;  // kept alive because the injector refers to them
 };
 
 }  // namespace dogfs::sim

@@ -1,7 +1,7 @@
 #pragma once
-// Stage: a simulated cluster that programs outside the simulator use. It is the substance of
-// SimulatedCluster (dogfs/sim.h, which describes the methods), of its C interface and of
-// `dogfs sim serve`. Shared with clients and endpoints, which may outlive their cluster.
+// Stage: a simulated cluster that programs outside the simulator use. It is the implementation of
+// SimulatedCluster (dogfs/sim.h, which describes the methods), of its C interface and of `dogfs sim
+// serve`. Shared with clients and endpoints, which may outlive their cluster.
 //
 // The methods may be called from any thread, and throw Failure. The parts need the lock `turns`.
 
@@ -29,7 +29,7 @@ namespace dogfs {
 
 class SimulatedCluster::Stage {
  public:
-  static constexpr size_t kProgramsMax = 200;  // clients and endpoints, and in run_together()
+  static constexpr size_t kProgramsMax = 200;  // limits clients, endpoints and run_together()
 
   struct Setup {
     uint64_t seed = 0;
@@ -37,7 +37,7 @@ class SimulatedCluster::Stage {
     std::optional<WallTime> date = {};
     bool record = false;
     std::string title;
-    std::string command = {};  // that repeats the run
+    std::string command = {};  // the command line that repeats the run
   };
   // Both return when the cluster answers.
   static std::shared_ptr<Stage> start(uint64_t seed, const Options& options);
@@ -65,13 +65,13 @@ class SimulatedCluster::Stage {
   // Every later call of a program throws Killed.
   void stop() { stopped_ = true; }
 
-  // These need the lock.
+  // The methods below require the lock `turns`.
 
   // A machine for a client or an endpoint.
   sim::Host& add_program_host();
-  // Until a leader answers, and the chunk servers are live. Throws Code::kUnavailable.
+  // Waits until a leader answers, and the chunk servers are live. Throws Code::kUnavailable.
   void await_answers();
-  // By a client of the stage itself, before the faults begin.
+  // Creates a bucket with an internal client, before the faults begin.
   void make_bucket(const std::string& name);
   // Starts the gateway at the first call.
   Address gateway();
@@ -79,7 +79,7 @@ class SimulatedCluster::Stage {
   void before_call(sim::Host& host);
   // Whether before_request() has preceded this request of the endpoint.
   bool take_announcement(const sim::Host& host) { return announced_.erase(host.name()) > 0; }
-  // `error`: null for a call that is done.
+  // `error` is null for a successful call.
   void record_call(const sim::Host& host, Instant began, std::string what, const Error* error,
                    sim::Loss loss);
 

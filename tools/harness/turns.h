@@ -26,7 +26,7 @@ class Turns {
 
   // All of the following need the lock, and may let go of it meanwhile.
 
-  // Returns when `ended`.
+  // Returns once `ended()` is true.
   void await(const std::function<bool()>& ended);
   // Rethrows the exception of the first program that threw.
   void run_together(const std::vector<std::function<void()>>& programs);

@@ -10,9 +10,9 @@
 
 namespace dogfs::tool {
 
-// In the user's directory for state.
+// The default path of a mount's log, in the user's state directory.
 std::filesystem::path default_mount_log();
-// For appending; a missing directory is made.
+// Opens the log for appending, and creates its directory if needed.
 Result<Descriptor> open_mount_log(const std::filesystem::path& path);
 
 // Returns when the mount serves, or with the reason why it does not.

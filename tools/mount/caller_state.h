@@ -10,7 +10,7 @@ enum class CallerState : uint8_t {
   kUnknown,  // /proc does not show the thread
   kAlive,
   kKilled,
-  kExiting,  // by itself; the kernel closes its files, and discards all signals for it
+  kExiting,  // exiting normally; the kernel closes its files, and discards all signals for it
 };
 
 CallerState state_of_caller(uint32_t thread);

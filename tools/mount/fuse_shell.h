@@ -23,7 +23,7 @@
 
 namespace dogfs::tool {
 
-// Of the bytes of one read or write.
+// The maximum size of one read or write.
 inline constexpr size_t kFuseTransferBytesMax = limits::kMiB;
 
 struct FuseShell {
@@ -35,11 +35,11 @@ struct FuseShell {
     std::string_view name;            // for the metrics
     mount::NodeNumber directory = 0;  // further nodes, which an earlier worker may have handed out
     mount::NodeNumber other_directory = 0;
-    // Of a lock, a flush or a release. It waits for such requests of callers that were killed.
+    // Set for a lock, flush or release, which first waits for such requests of killed callers.
     mount::HandleNumber handle = 0;
     std::shared_ptr<Event> interrupt = nullptr;  // is set by any signal to the caller
   };
-  // Of the request that is being dispatched.
+  // The header of the request that is being dispatched.
   struct Header {
     uint32_t opcode = 0;
     mount::NodeNumber node = 0;
@@ -56,7 +56,7 @@ struct FuseShell {
   // Ends the requests of callers that are killed (README.md). Ends only by cancellation.
   Task<> free_killed_callers();
 
-  // The kernel's number of a handle also says whether the descriptor bypasses the pages.
+  // The kernel's number of a handle also says whether the descriptor bypasses the page cache.
   static uint64_t kernel_handle(mount::Opened opened);
   static mount::HandleNumber own_handle(const fuse_file_info& file);
   static bool is_direct(const fuse_file_info& file);
@@ -73,7 +73,7 @@ struct FuseShell {
     const Header header;
     const Instant begun;
     std::optional<Instant> interrupted;
-    bool is_abandoned = false;  // it is answered, and its work goes on
+    bool is_abandoned = false;  // the request is answered, but its work continues
     CancelScope scope;
     const std::list<Pending*>::iterator place;
   };
@@ -87,7 +87,7 @@ struct FuseShell {
   bool is_stopping = false;  // further requests fail
   Header header = {};
   Nursery* requests = nullptr;
-  // The bytes of the write that is being dispatched, which outlive it.
+  // Returns the current write's bytes in a Buffer that outlives the dispatch.
   std::function<Buffer(ByteView)> keep_bytes = nullptr;
   std::map<std::string_view, RequestCounts> counts = {};
   std::list<Pending*> pending = {};  // the oldest first
@@ -97,7 +97,7 @@ struct FuseShell {
   Task<bool> prepare(const Pending* next);
   bool has_lost_caller(Pending& waiting) const;
   void finish(Pending& ended, int error);
-  // The kernel has not got the value, so it will neither forget nor release it.
+  // Releases a value that never reached the kernel, which will thus never forget or release it.
   void take_back(const mount::Entry& entry);
   void take_back(const mount::Opened& opened);
   void take_back(const mount::Created& created);

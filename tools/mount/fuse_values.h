@@ -19,12 +19,12 @@ double fuse_seconds(Duration duration);
 struct stat fuse_stat(const mount::Stat& stat);
 fuse_entry_param fuse_entry(const mount::Entry& entry);
 struct statvfs fuse_space(const mount::Space& space);
-// Without a lock in the way its type is F_UNLCK.
+// The result has the type F_UNLCK if there is no conflicting lock.
 struct flock fuse_lock(const std::optional<metadata::FileLock>& lock);
 
 mount::Caller caller_of(fuse_req_t request);
 mount::OpenMode open_mode_of(int flags);
-// Nothing: the mode names no kind of file.
+// Returns nothing if the mode names no kind of file.
 std::optional<mount::NewInode> new_inode_of(mode_t mode, dev_t device);
 mount::StatChange stat_change_of(const struct stat& values, int to_set, WallTime now);
 metadata::FileLock range_lock_of(const struct flock& lock, uint64_t owner);

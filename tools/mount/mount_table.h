@@ -1,6 +1,6 @@
 #pragma once
-// The kernel's table of mounts: finding a mount of DogFS in it, and taking that mount out. These
-// functions work while the mount hangs or is dead.
+// The kernel's table of mounts: finding a mount of DogFS in it, and unmounting it. These functions
+// work while the mount hangs or is dead.
 
 #include <filesystem>
 #include <optional>
@@ -26,8 +26,8 @@ std::optional<MountEntry> find_mount(const std::filesystem::path& directory);
 // Whether any directory shows that file system, as a bind mount does.
 bool is_mounted_somewhere(const MountEntry& mount);
 
-// Whether its processes have ended, or its connection was aborted. Unlike the other functions, this
-// asks a mount that lives, and waits for its answer.
+// Whether the mount's processes have ended, or its connection was aborted. Unlike the other
+// functions, this asks a live mount, and waits for its answer.
 bool is_dead_mount(const MountEntry& mount);
 
 // `lazily`: also while it is in use; its users keep it until they let go.

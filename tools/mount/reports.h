@@ -36,7 +36,7 @@ struct SupervisorContact {
   Descriptor socket;
   pid_t process = 0;  // 0: it runs in another namespace of process ids
 };
-// Nothing: no supervisor of that user listens.
+// Returns nothing if no supervisor of that user listens.
 std::optional<SupervisorContact> contact_supervisor(std::string_view device, uid_t owner);
 
 }  // namespace dogfs::tool

@@ -11,7 +11,7 @@
 
 namespace dogfs::tool {
 
-// A worker that is asked to stop has this long to commit what it holds.
+// A worker that is asked to stop has this long to commit its buffered changes.
 inline constexpr Duration kStopLimit = 40s;
 
 // Returns when the file system is unmounted, also after SIGINT or SIGTERM. `on_ready` is called

@@ -1,5 +1,5 @@
 #pragma once
-// unmount(): takes a mount out, and waits until its last changes are committed. It never waits
+// unmount(): removes a mount, and waits until its last changes are committed. It never waits
 // without a limit, whatever the cluster and the mount's processes do.
 
 #include <filesystem>

@@ -1,7 +1,7 @@
 #pragma once
 // The worker: the process that serves a mount. It runs the client, the FileSystem and libfuse on
-// one event loop, until the file system is unmounted or SIGTERM comes. Then it commits what it
-// holds.
+// one event loop, until the file system is unmounted or SIGTERM comes. Then it commits its buffered
+// changes.
 
 #include <cstdint>
 

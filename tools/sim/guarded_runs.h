@@ -18,12 +18,12 @@ using Deadline = std::optional<std::chrono::steady_clock::time_point>;
 struct GuardedRuns {
   uint32_t workers = 1;
   uint64_t count = 1;
-  Deadline deadline = {};  // then the runs under way are given up
+  Deadline deadline = {};  // runs still in flight at this time are abandoned
 };
 
 // In a worker: makes the run of this number, from 0.
 using MakeRun = std::function<RunLine(uint64_t number)>;
-// In the caller, in the order in which runs end. False: enough.
+// Called in the parent process as each run ends. Returning false stops all runs.
 using RunTold = std::function<bool(uint64_t number, RunLine line)>;
 
 // kIo when no process can be made.

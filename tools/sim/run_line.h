@@ -20,7 +20,7 @@ struct RunLine {
 };
 
 std::string format_run(const RunLine& line);
-// kInvalid for anything else.
+// Parses a line from format_run(). Fails with kInvalid for any other text.
 Result<RunLine> parse_run(std::string_view text);
 
 }  // namespace dogfs::tool

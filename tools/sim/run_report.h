@@ -1,6 +1,6 @@
 #pragma once
-// What `dogfs sim run` and `replay` tell of runs, for people and as JSON. The text for people ends
-// with what failed: each broken promise by name, with its limit and its time, and the command that
+// The report of `dogfs sim run` and `replay`, for people and as JSON. The text for people ends with
+// what failed: each violated invariant by name, with its limit and its time, and the command that
 // replays the run.
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// Figures out of bounds.
+// The figures that fell below their floors or exceeded their ceilings.
 struct Bounds {
   std::vector<sim::MissedFloor> below;
   std::vector<sim::BrokenCeiling> above;
@@ -28,14 +28,14 @@ class RunReport {
   RunReport(Output& output, std::string scenario, std::string mutant)
       : output_(output), subject_{std::move(scenario), {}, std::move(mutant)} {}
 
-  // A run has ended: its JSON, or one line if it failed.
+  // Reports a finished run: prints its JSON, or one line if it failed.
   void add(const RunLine& line);
   // Keeps a failure for print_failures(), and prints nothing.
   void note(const sim::RunResult& result);
   void print_figures(const sim::Tally& figures) const;
-  // It begins with the table of service, if the runs are of a scenario file.
+  // The summary begins with the table of client service if the runs come from a scenario file.
   void print_summary(const Totals& totals, const Bounds& bounds) const;
-  // Of the lowest seeds that failed; nothing if none did.
+  // Prints the failures of the lowest failed seeds, if any.
   void print_failures() const;
 
  private:

@@ -1,5 +1,5 @@
 #pragma once
-// `dogfs sim scale`: the creates of many metadata servers beside those of three
+// `dogfs sim scale`: compares the create rate of many metadata servers with that of three
 // (sim/run/runner/scale/scale_run.h).
 
 namespace CLI {

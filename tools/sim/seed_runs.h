@@ -26,9 +26,9 @@ struct SeedRange {
 
 struct SeedRunsOptions {
   SeedRange seeds;
-  uint64_t step = 1;  // from one seed of the range that is run to the next
+  uint64_t step = 1;  // the distance between consecutive seeds that are run
   uint32_t workers = 1;
-  std::optional<sim::Scenario> scenario;  // absent: drawn from each seed
+  std::optional<sim::Scenario> scenario;  // absent: generated from each seed
   std::string mutant;                     // to plant, in the mutation build
   bool service_table = false;             // as in sim::RunOptions
 
@@ -56,12 +56,12 @@ inline constexpr bool kBugsCanBePlanted = false;
 #endif
 void plant(const std::string& mutant);
 
-// Told of each run as it ends; false: enough.
+// Called as each run ends. Returning false stops all runs.
 using RunEnded = std::function<bool(const RunLine& line)>;
 
 Result<Totals> run_seeds(const SeedRunsOptions& options, const RunEnded& ended);
 
-// In a worker (guarded_runs.h).
+// Runs one seed. Call it in a worker process (guarded_runs.h).
 RunLine run_seed(const SeedRunsOptions& options, uint64_t seed);
 
 // The scenario of one seed.

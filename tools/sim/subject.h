@@ -14,13 +14,13 @@ namespace dogfs::tool {
 class Command;
 
 struct Subject {
-  std::string file;  // empty: drawn from the seed
+  std::string file;  // empty: the scenario is generated from the seed
   std::optional<uint64_t> seed;
   std::string mutant;
 
   // FILE, --seed and --mutant. This outlives the command.
   void add_options(Command& command);
-  // Without --seed, that of the file. kNotFound, kInvalid.
+  // Loads the run. Without --seed, the file's seed is used. Errors: kNotFound, kInvalid.
   Result<sim::Capsule> load() const;
   // "dogfs sim view small.json --seed 7 --mutant M5", to be pasted into a shell.
   std::string command(std::string_view name, uint64_t with_seed) const;

@@ -18,7 +18,7 @@ namespace dogfs::tool {
 
 class ClientMachine final : private Network, private Secrets {
  public:
-  // Both outlive it.
+  // `process` and `network` must outlive this object.
   ClientMachine(Env& process, const StagedNetwork& network, const std::string& name, Random random);
 
   Env& env() { return env_; }

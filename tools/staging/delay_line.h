@@ -37,8 +37,8 @@ class DelayLine {
   DelayLine& operator=(const DelayLine&) = delete;
 
   using Way = std::pair<uint8_t, uint8_t>;  // the numbers of two hosts: from, to
-  // A fault of links (sim::degrades_links) on these ways, which share a limit of bandwidth. Where
-  // rules meet, the worst of each kind holds.
+  // A fault of links (sim::degrades_links) on these host pairs, which share a limit of bandwidth.
+  // Where rules overlap, the worst of each kind holds.
   struct Rule {
     sim::FaultKind kind;
     uint64_t amount = 0;
@@ -50,7 +50,7 @@ class DelayLine {
   void remove(uint64_t rule);
   bool has_rule_for(Way way);
   void count(sim::Tally& tally);
-  // Of frames from one host to the other, on top of their delays.
+  // Adds a fixed latency to the frames from one host to the other, on top of other delays.
   void add_distance(uint8_t from, uint8_t to, Duration distance);
 
   // A host's full-duplex link. All its connections share the queue of each direction.
@@ -80,14 +80,14 @@ class DelayLine {
     Moment busy_until{};
     uint64_t carried_bytes = 0;
     uint64_t overflows = 0;
-    // When a frame that comes `at` has passed. Nothing: the queue is full.
+    // The time at which a frame arriving `at` leaves the link; nothing if the queue is full.
     std::optional<Moment> pass(Moment at, uint64_t wire_bytes);
   };
 
   explicit DelayLine(int device);
   void relay(const std::stop_token& stop);
   void take(std::string_view bytes);
-  // When the frame has passed the faults on its way. Nothing: it is lost.
+  // Applies the path's faults to the frame. Returns its delivery time, or nothing if it is lost.
   std::optional<Moment> suffer_faults(Frame& frame, Way way, Moment at);
   void pass_on_due_frames();
   void choose_offloads();
@@ -102,7 +102,7 @@ class DelayLine {
   std::map<uint8_t, Lane> uplinks_;
   std::map<uint8_t, Lane> downlinks_;
   uint64_t frames_delayed_ = 0;
-  std::multimap<Moment, Frame> frames_;  // of the thread alone
+  std::multimap<Moment, Frame> frames_;  // used only by the relay thread
   std::jthread thread_;
 };
 

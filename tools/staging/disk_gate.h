@@ -29,14 +29,14 @@ class DiskGate {
     uint64_t inode = 0;
     uint64_t offset = 0;
   };
-  // What the disks of one server do.
+  // The faults currently injected into the disks of one server.
   struct Trouble {
     uint64_t errors_per_million = 0;
-    uint64_t syncs_to_fail = 0;  // the next so many, of files
+    uint64_t syncs_to_fail = 0;  // how many of the next file syncs fail
     uint64_t slow_factor = 1;
-    int stalls = 0;                      // reasons for which nothing completes
-    std::optional<size_t> dead_disk;     // all its operations fail
-    std::optional<uint64_t> trap_after;  // so many more operations; then all are held
+    int stalls = 0;                      // the number of active faults that hang all operations
+    std::optional<size_t> dead_disk;     // the index of a disk whose operations all fail
+    std::optional<uint64_t> trap_after;  // hold all operations after this many more
     std::vector<BadSector> bad_sectors;
   };
 
@@ -45,13 +45,13 @@ class DiskGate {
   DiskGate(const DiskGate&) = delete;
   DiskGate& operator=(const DiskGate&) = delete;
 
-  // The process that `start` starts is that server, with its data in `disks`. kUnsupported: the
-  // kernel has no such filters; else as `start`.
+  // Puts the process that `start` launches behind the gate, as `server` with its data in `disks`.
+  // kUnsupported: the kernel lacks seccomp notifications. Other errors come from `start`.
   Result<void> start_behind(const std::string& server, std::vector<std::filesystem::path> disks,
                             const std::function<Result<void>()>& start);
   void change(const std::string& server, const std::function<void(Trouble&)>& how);
   void heal_all();
-  // The operations that failed or waited so far.
+  // The number of operations that failed or waited so far.
   uint64_t effects();
 
  private:

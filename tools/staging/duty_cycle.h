@@ -15,10 +15,10 @@ class StagedCluster;
 
 class DutyCycle {
  public:
-  // Begins at once, and ends with this at the latest. The cluster outlives this.
+  // Throttles the server until stop() or destruction. `cluster` must outlive this object.
   DutyCycle(StagedCluster& cluster, std::string server, uint64_t factor);
 
-  // Once. The server runs freely again. The error is that of a signal that could not be sent.
+  // Lets the server run at full speed again. Call it once. Fails if a signal could not be sent.
   Result<void> stop();
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
-// GroupWatch: who leads the metadata servers, as one sees it who asks them all the time. What it
-// tells is a moment old.
+// GroupWatch: tracks the leader of the metadata servers by polling them continuously. Its results
+// lag slightly behind the servers.
 
 #include <functional>
 #include <string>
@@ -21,11 +21,11 @@ class GroupWatch {
 
   // Ends only by cancellation.
   Task<> run();
-  // "meta-2"; the last one, while nobody leads; empty before the first.
+  // The name of the latest known leader, such as "meta-2"; empty before the first election.
   const std::string& leader() const { return leader_; }
-  // In the order of their slots.
+  // The servers of each metadata group, in slot order.
   const std::vector<sim::GroupServers>& groups() const { return groups_; }
-  // Returns when somebody leads in a later term than now; false: nobody did within the time.
+  // Waits for a leader of a later term. Returns false if none is elected within `limit`.
   Task<bool> next_election(Duration limit);
   void on_view(std::function<void(const nodes::GroupView&)> seen) { seen_ = std::move(seen); }
   nodes::GroupAdmin& admin() { return admin_; }

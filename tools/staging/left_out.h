@@ -1,6 +1,6 @@
 #pragma once
-// What real servers cannot be made to do of a scenario, and why. The README lists the reasons.
-// Pure.
+// The parts of a scenario that cannot be run on real servers, and why. The README lists the
+// reasons. Pure.
 
 #include <map>
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace dogfs::tool {
 
-// Null: the fault can be staged.
+// Returns why the fault cannot be injected into real servers, or null if it can.
 const char* cannot_be_staged(const sim::Fault& fault, const sim::Scenario& scenario,
                              bool older_program);
 // All parts that are left out, with their reasons.
@@ -21,9 +21,9 @@ bool fills_disks(const sim::Scenario& scenario);
 // Whether a fault needs the DiskGate.
 bool troubles_disks(const sim::Scenario& scenario);
 
-// Of a name or a role: gateways count as clients.
+// Whether a node name or a role refers to clients. Gateways count as clients.
 bool is_of_clients(const std::string& node);
-// Only such faults can be done to clients.
+// Whether this kind of fault affects network links. Only such faults can be applied to clients.
 bool strikes_links(sim::FaultKind kind);
 // The clients and gateways that get a host in the staged network: all, or none if no link of theirs
 // differs from the others or they are too many.

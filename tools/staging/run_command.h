@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs cluster run FILE`: what the simulator does to simulated servers, done to real ones. A
-// command of the program dogfs-sim; it blocks until the run is judged.
+// `dogfs cluster run FILE`: runs a simulator scenario against real servers. A command of the
+// program dogfs-sim; it blocks until the run is checked.
 
 namespace CLI {
 class App;

@@ -1,6 +1,6 @@
 #pragma once
-// The file of a scenario, read and checked: what the commands of the simulator and of real servers
-// share. scenarios/README.md has the format.
+// Reads and validates a scenario file, for runs in the simulator and on real servers.
+// scenarios/README.md has the format.
 
 #include <string>
 

@@ -1,6 +1,6 @@
 #pragma once
-// The table of what clients suffered, for people and as JSON, which `dogfs sim` and
-// `dogfs cluster run` share. sim/run/README.md has the members of the JSON.
+// The table of the errors and delays that clients saw, for people and as JSON, which `dogfs sim`
+// and `dogfs cluster run` share. sim/run/README.md has the members of the JSON.
 
 #include <nlohmann/json_fwd.hpp>
 

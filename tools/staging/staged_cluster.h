@@ -1,8 +1,8 @@
 #pragma once
 // StagedCluster: a local cluster whose servers are on machines of their own (staged_network.h), and
-// what can be done to them: killed, paused, cut off, robbed of their disks. Calls block; they may
-// come from any thread, and wait for each other. Who does something ends it: what is down for two
-// reasons comes up when both are over.
+// their faults: kills, pauses, partitions and lost disks. Calls block; they may come from any
+// thread, and wait for each other. Faults nest: a server that two faults took down comes up when
+// both have ended.
 
 #include <filesystem>
 #include <functional>
@@ -34,11 +34,11 @@ class StagedCluster {
   const LocalCluster& local() const { return cluster_; }
   StagedNetwork& network() { return network_; }
 
-  // All but those that are held back, or down for another reason.
+  // Starts all servers, except those that are held back or down for another reason.
   Result<void> start_all();
-  // Before start_all(): it comes later, by bring_back().
+  // Keeps start_all() from starting this server. bring_back() starts it later.
   void hold_back(const std::string& server);
-  // Starts servers again that ended by themselves, as a service manager would; how many there were.
+  // Restarts servers that exited by themselves, as a service manager would. Returns their number.
   Result<size_t> look_after();
   Result<void> stop_all();
 
@@ -52,9 +52,9 @@ class StagedCluster {
   Result<bool> change_build(const std::string& server, bool older);
   Result<void> pause(const std::string& server);
   Result<void> resume(const std::string& server);
-  // With all that is on it; it has a blank one then. An operator says so when it starts.
+  // Replaces the server's disk with a blank disk. The next start declares the old disk as lost.
   Result<void> lose_disk(const std::string& server);
-  // It starts on an empty mount point; and again with what it had.
+  // unmount() makes the server start on an empty mount point, and mount() brings its data back.
   Result<void> unmount(const std::string& server);
   Result<void> mount(const std::string& server);
   // Before start_all(): every data directory gets a file system of its own, which can be full, but
@@ -63,24 +63,24 @@ class StagedCluster {
   Result<void> set_full(const std::string& server, bool full);
   // Before start_all(): the servers start behind a gate, which lets their disks fail.
   void gate_disks(Random random) { gate_.emplace(random); }
-  // Needs the gate.
+  // Changes the faults of the server's disks. Requires gate_disks().
   void trouble_disks(const std::string& server,
                      const std::function<void(DiskGate::Trouble&)>& how) {
     gate_->change(server, how);
   }
   Result<void> make_unreadable(const std::string& server, uint64_t sectors, Random random);
   void count(sim::Tally& tally);
-  // Flips so many bits in files of its data; how many were. Of a metadata server in the older half
-  // of its log: at its end, damage cannot be told from a write that was torn.
+  // Flips up to `bits` bits in the server's data files, and returns the count. On a metadata server
+  // only the older half of the log is hit: at its end, damage looks like a torn write.
   Result<uint64_t> rot(const std::string& server, uint64_t bits, Random random);
 
  private:
   struct State {
-    int down = 0;  // reasons
+    int down = 0;  // the number of active faults that keep the server down
     int paused = 0;
     int full = 0;
-    bool older = false;  // its program
-    bool lost = false;   // its disk, since it was started last
+    bool older = false;  // the server runs the older program
+    bool lost = false;   // the server's disk was lost since its last start
   };
   std::vector<std::filesystem::path> disks(const LocalNode& node) const;
   Result<void> start(const LocalNode& node);

@@ -1,7 +1,6 @@
 #pragma once
 // StagedFaults: makes the faults of a scenario happen to real servers when their time has come, and
-// ends them: what sim/run/faults/injector.h is to simulated ones. Roles are looked up at that
-// moment.
+// ends them: the counterpart of sim/run/faults/injector.h. Roles are looked up at that moment.
 
 #include <functional>
 #include <list>
@@ -24,20 +23,20 @@ namespace dogfs::tool {
 
 class StagedFaults {
  public:
-  // Told what happens, when it does.
+  // Called with a description of each event as it happens.
   using Tell = std::function<void(const std::string& what)>;
-  // All but the last two outlive it.
+  // All reference arguments must outlive this object.
   StagedFaults(Env& env, const sim::RunClock& clock, StagedCluster& cluster, GroupWatch& watch,
                const sim::Scenario& scenario, sim::Recording& recording, sim::FaultLog& log,
                Random random, Tell tell);
 
-  // Returns when all have ended.
+  // Returns when all faults have ended.
   Task<> run();
-  // Those that stay; nothing is expected of their victims any more.
+  // Begins the permanent faults. Their victims are exempt from later checks.
   Task<> begin_lasting();
   const std::set<std::string>& excused() const { return excused_; }
   uint64_t begun() const { return begun_; }
-  // What went wrong with staging itself.
+  // The errors that occurred while injecting faults.
   const std::vector<Error>& troubles() const { return troubles_; }
 
  private:
@@ -49,7 +48,7 @@ class StagedFaults {
   Task<> upgrade_at_once(std::vector<std::string> servers);
   Task<> repeat(sim::Fault fault);
   Task<> stage(sim::Fault planned, Duration at);
-  // `fault`: the planned one as aim() left it.
+  // `fault` is `planned` as adjusted by aim().
   Task<> stage_on(sim::Fault planned, sim::Fault fault, std::string victim);
   // False: the victim made too few operations on its disks.
   Task<bool> await_trap(std::string victim, uint64_t operations);
@@ -61,8 +60,8 @@ class StagedFaults {
   StagedNetwork::Ways ways_of(const sim::Fault& fault, const std::string& victim);
   Result<End> degrade_links(const sim::Fault& fault, const std::string& victim);
   Result<End> cut_off(const sim::Fault& fault, const std::string& victim);
-  // Those that the fault can strike. If they are one side of a partition, the fault's peer becomes
-  // the list of the other side.
+  // Returns the nodes that the fault can strike. If they are one side of a partition, the fault's
+  // peer becomes the list of the other side.
   std::vector<std::string> aim(sim::Fault& fault);
   std::vector<std::string> victims(const std::string& victim);
   std::vector<std::string> hosts_called(const std::string& name);
@@ -84,7 +83,7 @@ class StagedFaults {
   std::mutex cycles_mutex_;  // faults begin on threads of a pool
   std::list<DutyCycle> cycles_;
   uint64_t begun_ = 0;
-  bool upgraded_ = false;  // the cluster, perhaps
+  bool upgraded_ = false;  // the cluster version may have been raised
 };
 
 }  // namespace dogfs::tool

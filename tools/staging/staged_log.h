@@ -1,6 +1,6 @@
 #pragma once
-// What the metadata servers of a cluster that is down have committed, read from the directory of
-// one that holds all of it.
+// The committed metadata log of a stopped cluster, read from the directory of a server that holds
+// all of it.
 
 #include <vector>
 
@@ -11,12 +11,12 @@
 namespace dogfs::tool {
 
 struct StagedLog {
-  std::vector<sim::CommittedCommand> commands;  // and what they were answered
-  uint64_t elections = 0;                       // won, and of effect
+  std::vector<sim::CommittedCommand> commands;  // each with its response
+  uint64_t elections = 0;                       // elections whose winner committed an entry
 };
 
-// Up to `committed`. kNotFound: no server holds all of it, since snapshots took the place of the
-// first entries; kCorrupt: an entry is no command.
+// Reads the log up to `committed`. kNotFound: no server holds all of it, since snapshots took the
+// place of the first entries; kCorrupt: an entry is not a command.
 Result<StagedLog> read_committed(const LocalCluster& cluster, LogIndex committed);
 
 }  // namespace dogfs::tool

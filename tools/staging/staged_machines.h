@@ -19,7 +19,7 @@ class StagedMachines final : public sim::Machines {
                  nodes::ClientOptions options, Random random);
   ~StagedMachines() override;
 
-  // Before the first boot. The machines end with the nursery.
+  // Call it before the first boot. The machines end with the nursery.
   void run_in(Env& env, Nursery& tasks) {
     env_ = &env;
     tasks_ = &tasks;

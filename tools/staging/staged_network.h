@@ -1,11 +1,11 @@
 #pragma once
 // StagedNetwork: a machine of its own for each server of a cluster, as far as the network goes: a
 // network namespace with one address, joined to the others and to the clients by a bridge
-// (network_namespaces(7), bridge and neighbours by ip(8)). What one sends to another can be lost
-// without a word: its neighbour entry names a station that is not there.
+// (network_namespaces(7), bridge and neighbours by ip(8)). Packets between two hosts are dropped by
+// pointing the sender's neighbour entry at a nonexistent address.
 //
-// Owned by the program, which stands among the clients. Nothing of it is seen outside, and nothing
-// is left when the last process in it has ended.
+// Owned by the program, which shares the network of the clients. Nothing of it is seen outside, and
+// nothing is left when the last process in it has ended.
 
 #include <functional>
 #include <map>
@@ -27,7 +27,7 @@ namespace dogfs::tool {
 
 class StagedNetwork {
  public:
-  // Who `host` is when this program is meant, with the clients that have no host of their own.
+  // The host name of this program, and of the clients that have no host of their own.
   static constexpr const char* kClients = "";
 
   // To be called before the program has a second thread. kDenied: neither root's rights nor user
@@ -39,24 +39,24 @@ class StagedNetwork {
 
   const std::vector<std::string>& hosts() const { return hosts_; }
   bool has(const std::string& host) const { return spaces_.contains(host); }
-  // Its own name, or kClients.
+  // The client's name if it has its own host, or else kClients.
   std::string host_of_client(const std::string& name) const { return has(name) ? name : kClients; }
   std::string address_of(const std::string& host) const;
-  // Processes that `act` starts are on that machine. The thread is back when it returns.
+  // Runs `act` in the host's network namespace, which any processes that it starts inherit.
   Result<void> within(const std::string& host, const std::function<Result<void>()>& act) const;
-  // What `from` sends to `to` is lost, until it was joined as often as it was cut.
+  // Drops all packets from `from` to `to`, until join() has been called as often as cut().
   Result<void> cut(const std::string& from, const std::string& to);
   Result<void> join(const std::string& from, const std::string& to);
   using Ways = std::vector<std::pair<std::string, std::string>>;  // from, to
-  // A fault of links (sim::degrades_links) on these ways, until the result is called. Errors as
-  // DelayLine::make.
+  // Applies a link fault (sim::degrades_links) to these host pairs, until the returned function is
+  // called. Errors as DelayLine::make.
   Result<std::function<Result<void>()>> degrade(const sim::Fault& fault, const Ways& ways);
-  // What `from` sends to `to` takes so much longer for good: they are in different sites.
+  // Adds a permanent latency from `from` to `to`, as between different sites.
   Result<void> add_distance(const std::string& from, const std::string& to, Duration distance);
   // Gives all hosts their links and distances, once. This program's own traffic bypasses them.
   // Errors as DelayLine::make.
   Result<void> shape(const sim::NetworkShape& shape);
-  // Since shape().
+  // The host's traffic since shape() was called.
   DelayLine::Traffic traffic(const std::string& host);
   // Resets one connection of a server, if there is any and the kernel can.
   Result<void> reset_one(Random& random);
@@ -69,7 +69,7 @@ class StagedNetwork {
   uint8_t number_of(const std::string& host) const;
   Result<void> make_delay_line();
   Result<void> set_link(const std::string& host, DelayLine::Link link);
-  // As the cuts and the delay line demand.
+  // Sets the neighbour entry according to the current partitions and the delay line.
   Result<void> set_neighbour(const std::string& from, const std::string& to);
 
   const std::vector<std::string> hosts_;
@@ -78,7 +78,7 @@ class StagedNetwork {
   std::map<std::pair<std::string, std::string>, int> cuts_;
   std::set<std::pair<std::string, std::string>> distant_;
   std::set<std::pair<std::string, std::string>> diverted_;  // links with a neighbour entry
-  std::unique_ptr<DelayLine> delay_line_;                   // from the first slow link on
+  std::unique_ptr<DelayLine> delay_line_;                   // created when a link is first slowed
   uint64_t resets_ = 0;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
-// StagedOperators: the persons of a scenario who run the servers
-// (sim/run/workloads/operators/group_operator.h, server_operator.h), with real ones: they move
-// leadership and members, split the metadata, and have chunk servers emptied, while clients work.
+// StagedOperators: a scenario's operators (sim/run/workloads/operators/group_operator.h,
+// server_operator.h), acting on real servers: they move leadership and members, split the metadata,
+// and drain chunk servers, while clients work.
 
 #include <set>
 #include <string>
@@ -19,16 +19,16 @@ namespace dogfs::tool {
 
 class StagedOperators {
  public:
-  // All outlive it. The caller runs the admin.
+  // All arguments must outlive this object. The caller runs `admin`.
   StagedOperators(Env& env, const sim::Scenario& scenario, const LocalCluster& cluster,
                   nodes::GroupAdmin& admin);
 
-  // Before the first directories are made: the early splits.
+  // Performs the scenario's early group splits, before the first directories are created.
   Task<Result<bool>> prepare();
-  // As often as the scenario says. Returns some time after stop().
+  // Runs operator actions as often as the scenario says. Returns some time after stop().
   Task<> work();
   void stop() { stopping_ = true; }
-  // Behind work(): true when all but `excused` are members again, and every chunk server serves.
+  // After work(): true when all but `excused` are members again, and every chunk server serves.
   Task<Result<bool>> bring_back(std::set<std::string> excused);
   void count(sim::Tally& tally) const;
 

@@ -1,6 +1,6 @@
 #pragma once
-// What real servers add to the recording of their run: the leader's view, and their logs.
-// The view is a moment old, and has no word on messages. Owned by the run; one thread.
+// Adds the leader's view and the servers' logs to the recording of a run on real servers. The view
+// lags slightly, and shows no messages. Owned by the run; one thread.
 
 #include <chrono>
 #include <vector>
@@ -14,23 +14,23 @@ namespace dogfs::tool {
 
 class StagedRecorder {
  public:
-  // `full_margin`: of a block that lacks nothing. The recording outlives this.
+  // `full_margin`: the losses that an intact block survives. `recording` must outlive this object.
   StagedRecorder(sim::Recording& recording, uint32_t full_margin)
       : recording_(recording), full_margin_(full_margin) {}
 
   void saw(Instant now, const nodes::GroupView& view);
-  // The lines that were written since the run began.
+  // Adds the servers' log lines since the start of the run to the recording.
   void read_logs(const LocalCluster& cluster, std::chrono::system_clock::time_point began);
 
  private:
   sim::Recording& recording_;
   const uint32_t full_margin_;
   Term term_;
-  uint64_t repaired_ = 0;  // in that term
+  uint64_t repaired_ = 0;  // blocks repaired in term_
   std::string leader_;
 };
 
-// As the servers' own logs tell them, once those are read. A client would learn of them later.
+// The elections according to the servers' logs, after read_logs(). Clients learn of them later.
 std::vector<sim::ServiceRecord::Election> logged_elections(const sim::Recording& recording);
 
 }  // namespace dogfs::tool

@@ -1,7 +1,7 @@
 #pragma once
-// run_staged: a scenario on real servers: its cluster, its clients, those of its faults that can be
-// staged, and the same verdict as in the simulator, as far as it follows from what clients were
-// told and from the log that the metadata servers leave.
+// run_staged: runs a scenario on real servers: its cluster, its clients, those of its faults that
+// can be staged, and the same checks as in the simulator, as far as they follow from what clients
+// were told and from the log that the metadata servers leave.
 
 #include <cstdint>
 #include <functional>
@@ -27,11 +27,11 @@ struct StagedResult {
 };
 
 struct StagedOptions {
-  uint64_t seed = 1;                             // of what clients ask and who is "any"
-  std::function<void(const std::string&)> tell;  // what happens, a line each
+  uint64_t seed = 1;  // seeds the clients' requests and the choice of "any" victims
+  std::function<void(const std::string&)> tell;  // gets a line for each event
 };
 
-// The cluster is laid out, and down; afterwards it is down again. An error: it could not be judged.
+// The cluster must exist and be stopped, and is stopped again. Fails if the run cannot be checked.
 Result<StagedResult> run_staged(const sim::Scenario& scenario, StagedCluster& cluster,
                                 const StagedOptions& options);
 

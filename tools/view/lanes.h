@@ -1,5 +1,5 @@
 #pragma once
-// Lanes: where the spans of a recording stand in a picture. Each server has a lane, and so has
+// Lanes: where the spans of a recording are placed in a picture. Each server has a lane, and so has
 // every other node with a span. Spans that overlap get different rows of their lane. Pure.
 
 #include <cstdint>
@@ -18,7 +18,7 @@ struct Lanes {
     uint32_t rows = 1;
   };
   std::vector<Lane> lanes;     // metadata servers, chunk servers, the network, then the others
-  std::vector<uint32_t> rows;  // of each span; a span of kind kDown or kRepair covers all
+  std::vector<uint32_t> rows;  // each span's row; a kDown or kRepair span covers all rows
 };
 
 // Beyond `rows_max` spans of one kind overlap in the last row.

@@ -8,7 +8,7 @@
 
 namespace dogfs::tool {
 
-// The faults under way, then the events before and after a line that marks the moment.
+// Lists the active faults, then the events before and after a line that marks the moment.
 std::string events_near(const sim::Recording& recording, Instant moment);
 
 }  // namespace dogfs::tool

@@ -11,9 +11,9 @@ namespace dogfs::tool {
 inline constexpr double kServiceChartsHeight = 152;
 
 struct ChartFrame {
-  double names = 0;  // where the names of the charts begin
-  double left = 0;   // the start of the run
-  double right = 0;  // `until`
+  double names = 0;  // x of the charts' names
+  double left = 0;   // x of the start of the run
+  double right = 0;  // x of the time `until`
   double top = 0;
   Instant until;
 

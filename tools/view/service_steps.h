@@ -15,7 +15,7 @@ struct ServiceSteps {
   struct Step {
     uint64_t done = 0;
     uint64_t declined = 0;  // as Span::declined
-    uint64_t refused = 0;   // by a cluster that could not serve them
+    uint64_t refused = 0;   // operations that the cluster could not serve
     uint64_t unknown = 0;
     Duration median{};  // of the operations that were done or declined
     Duration p99{};
@@ -29,7 +29,7 @@ struct ServiceSteps {
 // Up to 128 steps, and fewer where they would hold only a few operations each.
 ServiceSteps service_in_steps(const sim::Recording& recording, Instant until);
 
-// The times in which some fault was under way, in order and without overlaps.
+// The times in which some fault was active, in order and without overlaps.
 std::vector<sim::Interval> fault_windows(const sim::Recording& recording);
 
 // The least of 1, 2, 5, 10, 20 and so on, times a power of ten, that is not below `least`.

@@ -25,7 +25,7 @@ class Svg {
   std::string shapes_;
 };
 
-// The text for HTML or XML, in valid UTF-8.
+// Escapes the text for HTML or XML, in valid UTF-8.
 std::string escape_markup(std::string_view text);
 
 }  // namespace dogfs::tool

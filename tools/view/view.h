@@ -14,10 +14,10 @@ std::string render_picture(const sim::Recording& recording);
 std::string render_perfetto(const sim::Recording& recording);
 
 using Renderer = std::string (*)(const sim::Recording&);
-// By the end of the name: .html, .svg or .json. kInvalid for any other.
+// Chooses the renderer by file extension: .html, .svg or .json. kInvalid for any other.
 Result<Renderer> renderer_for(const std::string& file);
 
-// "At 12.530 s a committed log entry changed.", or that the run kept its promises.
+// "At 12.530 s a committed log entry changed.", or that the run violated no invariant.
 std::string headline_of(const sim::Recording& recording);
 
 }  // namespace dogfs::tool

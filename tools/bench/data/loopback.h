@@ -1,6 +1,6 @@
 #pragma once
-// Sockets of the null systems: plain ones of loopback, without a layer of ours between. The caller
-// closes what it gets.
+// Plain loopback sockets for the baseline (null) systems, without any DogFS layer. The caller
+// closes the returned sockets.
 
 #include <cstdint>
 

@@ -1,14 +1,14 @@
 #pragma once
-// NullSystem: the yardstick of `dogfs bench data`. The least that any networked store must do: n
+// NullSystem: the baseline of `dogfs bench data`. The least that any networked store must do: n
 // sink processes take their share of the bytes over loopback TCP, write them to a file and
-// fdatasync it; then k of them send it back. No protocol, checks or metadata. What DogFS reaches is
+// fdatasync it; then k of them send it back. No protocol, checks or metadata. DogFS's throughput is
 // reported as a ratio to this, taken in the same run on the same disk.
 //
-// Small operations go over connections that stay, one for each client and sink, with a thread at
+// Small operations go over persistent connections, one for each client and sink, with a thread at
 // each end: a request, the bytes, the answer.
 //
-// Every put writes new files and keeps the old ones, as a store does: to write over pages that the
-// kernel has at hand is several times cheaper, and would measure another thing.
+// Every put writes new files and keeps the old ones, as a store does: overwriting cached pages is
+// several times cheaper, and would measure another thing.
 
 #include <cstdint>
 #include <filesystem>
@@ -41,17 +41,17 @@ class NullSystem {
 
   enum class Request : char {
     kFile = 'F',    // a new file with these bytes, synced
-    kAppend = 'A',  // the bytes behind those of before, in one file for all, synced
-    kRead = 'R',    // that many bytes from anywhere of what was put last
+    kAppend = 'A',  // appends the bytes to one shared file, and syncs it
+    kRead = 'R',    // reads that many bytes at a random offset of the last put
   };
   struct Work {
     Request request = Request::kFile;
     uint32_t bytes_each = 0;  // of one operation, at each sink
-    uint32_t sinks = 1;       // the first of them
+    uint32_t sinks = 1;       // how many sinks to use, from the first on
     uint32_t clients = 1;
     double seconds = 1;
-    uint64_t turns = 0;       // of each client; 0: as many as end within `seconds`
-    uint64_t file_bytes = 0;  // of an operation, as the user counts them
+    uint64_t turns = 0;       // operations per client; 0: as many as end within `seconds`
+    uint64_t file_bytes = 0;  // logical bytes per operation, without redundancy
     uint64_t range = 0;       // kRead: below this offset
   };
   // Repeats an operation, as run_clients() does.

@@ -30,10 +30,10 @@ class PatternSource final : public nodes::ByteSource {
 
 class PatternSink final : public nodes::ByteSink {
  public:
-  // The first byte that comes is that at `begin`.
+  // Expects the pattern from offset `begin` on.
   PatternSink(const Pattern& pattern, uint64_t begin)
       : pattern_(pattern), begin_(begin), offset_(begin) {}
-  // kCorrupt when other bytes come than the source gave; looks at some of every page.
+  // Fails with kCorrupt if the bytes differ from the pattern. Checks a sample of every page.
   Task<Result<void>> write(Buffer bytes) override;
   uint64_t size() const { return offset_ - begin_; }
 

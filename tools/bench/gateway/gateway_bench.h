@@ -1,7 +1,7 @@
 #pragma once
 // The benchmark of the gateway: objects, ranges, listings and deletions through S3, in turns with
 // another store if one is given, and whole objects also with the native client. Then conditional
-// writes to one object, the cost of digests, and the memory of the gateway under a crowd.
+// writes to one object, the cost of digests, and the memory of the gateway under many clients.
 
 #include <array>
 #include <cstdint>
@@ -22,16 +22,16 @@ inline constexpr std::array<std::string_view, 8> kGatewayParts = {
     "large", "large-get", "small", "range", "keys", "growth", "conditional", "crowd"};
 
 struct GatewayBenchOptions {
-  std::filesystem::path directory;              // empty: a temporary one
+  std::filesystem::path directory;              // empty: a temporary directory
   std::string peer;                             // "KEY:SECRET@HOST:PORT"; empty: none
   uint32_t rounds = 3;                          // the median counts
   std::vector<std::string> parts;               // empty: all
-  uint64_t keys = 100'000;                      // of the bucket that grows
+  uint64_t keys = 100'000;                      // final size of the bucket in the part "growth"
   bool secure = false;                          // the cluster speaks TLS
   std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
 };
 
-// Leaves nothing behind here, as run_data_bench; the peer keeps a bucket.
+// Cleans up locally like run_data_bench(), but leaves a bucket in the peer store.
 Result<void> run_gateway_bench(Output& output, const GatewayBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

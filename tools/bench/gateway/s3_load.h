@@ -19,7 +19,7 @@ class S3Connection {
   // that the server reset or closed, the request is sent again, a few times.
   Result<nodes::S3Answer> ask(const nodes::S3Request& request,
                               std::optional<std::string_view> expected = {});
-  // How often that happened.
+  // How often a request was sent again after a reset or closed connection.
   uint64_t resets() const { return resets_; }
 
  private:

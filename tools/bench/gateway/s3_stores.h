@@ -25,7 +25,7 @@ Result<nodes::S3Answer> well_answered(Result<nodes::S3Answer> answer, std::strin
 class S3Stores {
  public:
   using ThreadWork = std::function<Result<void>(S3Connection& connection, uint32_t thread)>;
-  // Gives the seconds of the work that counts.
+  // Runs one round, and returns the seconds that its measured part took.
   using Round = std::function<Result<double>(const nodes::S3Endpoint& store, uint32_t round)>;
 
   // The first store is the gateway.
@@ -43,7 +43,7 @@ class S3Stores {
   // The median seconds of each store. `between` runs at the end of each round.
   Result<std::vector<double>> take_turns(
       const Round& work, const std::function<Result<void>(uint32_t round)>& between = {});
-  // A line and a JSON object, to which it adds the ratio to the peer.
+  // Prints a line and a JSON object, and adds the ratio to the peer store.
   void report(nlohmann::json row, std::string line, const std::vector<double>& seconds);
 
  private:
@@ -52,7 +52,7 @@ class S3Stores {
   const uint32_t rounds_;
 };
 
-// These search the text. That is enough for the benchmarks' keys, and cheaper than a parser.
+// Plain text searches in XML, which suffice for the benchmarks' keys and are cheaper than a parser.
 uint64_t count_elements(std::string_view xml, std::string_view start_tag);
 std::string text_after_tag(std::string_view xml, std::string_view start_tag);
 
@@ -61,7 +61,7 @@ Result<void> delete_objects(S3Connection& connection, const std::string& bucket,
                             const std::vector<std::string>& keys);
 // Listings and deletions of the keys of small objects, in turns.
 Result<void> measure_keys(S3Stores& stores);
-// Lists all keys with this prefix, which have to be `keys`. Gives the seconds.
+// Lists all keys with this prefix, expecting exactly `keys` of them. Returns the seconds taken.
 Result<double> list_all_keys(S3Stores& stores, const nodes::S3Endpoint& store,
                              const std::string& prefix, uint64_t keys);
 

@@ -1,5 +1,5 @@
 #pragma once
-// `dogfs bench groups`: four comparisons of partitioned metadata with their yardsticks, each in one
+// `dogfs bench groups`: four comparisons of partitioned metadata with their baselines, each in one
 // run (tools/manual/measuring.md). Every comparison starts and ends its own clusters. All calls
 // block.
 
@@ -20,15 +20,15 @@ class HeldSignals;
 class Output;
 
 struct ComparisonOptions {
-  std::filesystem::path directory;  // empty: a temporary one
+  std::filesystem::path directory;  // empty: a temporary directory
   std::vector<std::string> parts{"costs"};
   std::vector<uint32_t> groups{1, 4, 16};
   std::vector<std::string> rows;  // empty: all
-  uint32_t files = 2000;          // of a put -r; the other rows' sizes follow from it
+  uint32_t files = 2000;          // files in a `put -r`; the other workloads are scaled to this
   uint64_t keys = 1'000'000;
   uint32_t servers = 12;
   uint32_t rounds = 3;
-  std::optional<double> seconds;  // absent: each comparison has its own
+  std::optional<double> seconds;  // absent: each comparison uses its own default
 };
 
 // A cluster, and a directory that is removed after the cluster has ended.
@@ -39,12 +39,12 @@ struct PlacedCluster {
 
 struct Comparison {
   Output& output;
-  const ComparisonOptions& options;  // its `groups` ascend
+  const ComparisonOptions& options;  // options.groups is sorted in ascending order
   HeldSignals& signals;
   int& signal;
   std::filesystem::path directory;
 
-  // One cluster at a time.
+  // Starts a cluster. Only one cluster may run at a time.
   Result<PlacedCluster> start(GroupedShape shape) const;
   // kUnavailable once a signal has come.
   Result<void> check_signals() const;
@@ -56,13 +56,13 @@ Result<void> compare_costs(const Comparison& comparison);
 Result<void> compare_listings(const Comparison& comparison);
 // The rate of operations before and after another group has lost its quorum.
 Result<void> compare_loss(const Comparison& comparison);
-// Creates for each CPU second of the busiest server, on many servers and on three.
+// Compares file creations per CPU second of the busiest server, on many servers and on three.
 Result<void> compare_server_counts(const Comparison& comparison);
 
 std::vector<std::string> comparison_names();
 
-// Leaves nothing behind, also when a signal ends it: that, or 0, goes to `signal`. Must run before
-// this process has any thread.
+// Leaves nothing behind, also when a signal ends it: `signal` gets that signal, or 0. Must run
+// before this process has any thread.
 Result<void> run_comparisons(Output& output, const ComparisonOptions& options, int& signal);
 
 }  // namespace dogfs::tool

@@ -24,16 +24,16 @@ struct CostScene {
   S3Stores& stores;
   HeldSignals& signals;
   std::filesystem::path directory;     // for local files
-  uint32_t files = 0;                  // of a put -r
-  double seconds = 0;                  // of a round that no count ends
+  uint32_t files = 0;                  // files in a `put -r`
+  double seconds = 0;                  // duration of a round that has no fixed operation count
   uint32_t round = 0;                  // no two rounds on a cluster have the same number
-  std::set<std::string> buckets = {};  // paths of those that were created
-  uint64_t files_to_remain = 0;        // in the cluster, once the removed tree is gone
+  std::set<std::string> buckets = {};  // paths of the buckets created so far
+  uint64_t files_to_remain = 0;        // the cluster's file count once the removed tree is gone
 };
 
 struct CostRow {
   std::string_view name;
-  std::string_view unit;                 // what one operation is
+  std::string_view unit;                 // describes one operation
   Result<void> (*prepare)(CostScene&);   // before each round; not measured
   Result<uint64_t> (*work)(CostScene&);  // returns the number of operations
   bool once = false;                     // a single round, and none to warm up
@@ -41,10 +41,10 @@ struct CostRow {
 
 inline constexpr std::string_view kIdleRow = "idle";
 
-// In the order in which they must run: the first needs a new cluster, and the last turns on the
-// trash.
+// All cost rows, in the order in which they must run: the first needs a new cluster, and the last
+// turns on the trash.
 std::span<const CostRow> cost_rows();
-// With kIdleRow.
+// The names of all cost rows, including kIdleRow.
 std::vector<std::string> cost_row_names();
 
 }  // namespace dogfs::tool

@@ -1,6 +1,7 @@
 #pragma once
-// What a cluster of several metadata groups is put through, once it has the files of group_work.h:
-// the death of a leader, a split and a restart. Each call blocks and reports one line.
+// Disturbances to measure on a cluster of several metadata groups, once it has the files of
+// group_work.h: the death of a leader, a split and a restart. Each call blocks and reports one
+// line.
 
 #include "core/base/error.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 // The operations of the benchmark of metadata groups, and the names that they work on. Numbered
-// files lie in turn in kSpreadDirectories directories below one top-level directory; numbered
-// objects lie in one flat bucket.
+// files are spread round-robin over kSpreadDirectories directories below one top-level directory;
+// numbered objects are in one flat bucket.
 
 #include <cstdint>
 #include <functional>
@@ -33,14 +33,14 @@ std::string file_path(uint64_t number);
 
 // Makes the directories and the bucket.
 Task<Result<void>> prepare(nodes::Client& client);
-// Needs a numbered file in each directory.
+// Finds the metadata group of each directory. Needs a numbered file in each directory.
 Task<Result<void>> find_groups(nodes::Client& client, Directories& out);
 
-// So many operations under way, in as few sessions as that takes.
+// A load of `in_flight` concurrent operations, in as few sessions as possible.
 Effort crowd_of(uint32_t in_flight);
 
 using NumberedWork = std::function<Task<Result<uint64_t>>(nodes::Client&, uint64_t number)>;
-// Does the work for each number below `count`, with many under way.
+// Does the work for each number below `count`, with many in flight.
 Result<void> for_each_number(GroupedCluster& cluster, uint64_t count, const NumberedWork& work);
 // prepare(), a file in each directory, and find_groups().
 Result<Directories> spread_directories(GroupedCluster& cluster);
@@ -49,7 +49,7 @@ Result<Directories> spread_directories(GroupedCluster& cluster);
 struct FolderTree {
   std::string bucket;
   uint64_t folders = 1;
-  uint64_t files = 0;  // in all
+  uint64_t files = 0;  // total over all folders
 
   static std::string folder(uint64_t number);
 };
@@ -59,7 +59,7 @@ Result<void> fill(GroupedCluster& cluster, const FolderTree& tree);
 Task<Result<uint64_t>> create(nodes::Client& client, std::string path);
 Task<Result<uint64_t>> stat(nodes::Client& client, std::string path);
 Task<Result<uint64_t>> put_object(nodes::Client& client, uint64_t number);
-// From `one` to `other` in even turns, and back in odd turns.
+// Renames a file from `one` to `other` in even turns, and back in odd turns.
 Task<Result<uint64_t>> swing(nodes::Client& client, std::string one, std::string other,
                              uint64_t turn);
 // The first page of the bucket, as a directory and as S3 lists it.

@@ -22,14 +22,14 @@
 namespace dogfs::tool {
 
 struct GroupedShape {
-  uint32_t servers = 3;  // of metadata
+  uint32_t servers = 3;  // metadata servers
   uint32_t groups = 1;
   bool stores_blocks = false;  // three chunk servers with rs-2-1, instead of one
 };
 
 struct GroupSpread {
   std::map<GroupId, NodeId> leaders;
-  bool settled = true;        // all are available, none moves, and only the root group is large
+  bool settled = true;  // all groups are available, none moves, and only the root group is large
   uint32_t leaders_max = 0;   // groups that one server leads
   uint32_t replicas_max = 0;  // groups that one server is a member of
 };
@@ -57,7 +57,7 @@ class GroupedCluster {
   Result<Timed> run(const Effort& effort, const Operation& operation);
   // Waits until the groups are settled, or else kDeadline; then a while for even leaders.
   Result<GroupSpread> settle();
-  // Splits until there are so many groups.
+  // Splits until there are `groups` groups.
   Task<Result<void>> split_into(Env& env, uint32_t groups) const;
 
  private:

@@ -1,5 +1,5 @@
 #pragma once
-// The benchmark of partitioned metadata: the same work on a yardstick (3 metadata servers, one
+// The benchmark of partitioned metadata: the same work on a baseline (3 metadata servers, one
 // group) and on a cluster of many groups. One machine cannot run many servers at full speed, so the
 // figures that count are the busiest server's CPU time and memory (tools/manual/measuring.md).
 
@@ -21,17 +21,17 @@ inline constexpr std::array<std::string_view, 8> kGroupsParts{
     "yardstick", "stats", "idle", "objects", "renames", "restart", "split", "failover"};
 
 struct GroupsBenchOptions {
-  std::filesystem::path directory;  // empty: a temporary one
+  std::filesystem::path directory;  // empty: a temporary directory
   uint32_t groups = 16;
   uint32_t servers = 12;
-  uint64_t files = 200'000;  // and as many objects
+  uint64_t files = 200'000;  // also the number of objects
   uint32_t in_flight = 2048;
-  double seconds = 2;              // of each measurement that no count ends
+  double seconds = 2;              // duration of each measurement without a fixed operation count
   std::vector<std::string> parts;  // empty: all
 };
 
-// Reports a line for every measurement. Leaves nothing behind, also when a signal ends it: that, or
-// 0, goes to `signal`. Must run before this process has any thread.
+// Reports a line for every measurement. Leaves nothing behind, also when a signal ends it: `signal`
+// gets that signal, or 0. Must run before this process has any thread.
 Result<void> run_groups_bench(Output& output, const GroupsBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

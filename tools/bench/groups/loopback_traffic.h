@@ -4,7 +4,7 @@
 
 namespace dogfs::tool {
 
-// Of all processes of this machine, with the headers of TCP and IP.
+// Counts the traffic of all processes of this machine, including TCP and IP headers.
 struct LoopbackTraffic {
   double bytes = 0;
   double packets = 0;

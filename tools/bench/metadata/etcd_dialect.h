@@ -15,7 +15,7 @@ namespace dogfs::tool {
 class EtcdDialect final : public Dialect {
  public:
   enum class Call { kPut, kGet };
-  // Keys begin with `tag`. A put carries so many bytes.
+  // Keys begin with `tag`. A put carries `value_bytes` bytes.
   EtcdDialect(Call call, std::string tag, size_t value_bytes);
 
   void greet(std::string& out) override;
@@ -24,7 +24,7 @@ class EtcdDialect final : public Dialect {
   Result<size_t> take(std::string_view in, std::string& out, std::vector<uint32_t>& ended) override;
 
  private:
-  // A call under way. Stream ids count up by two from 1, so calls stand in their order.
+  // A call in flight. Stream ids count up by two from 1, so calls are stored in id order.
   struct Stream {
     uint32_t slot = 0;
     bool answered = false;  // a message came
@@ -45,8 +45,8 @@ class EtcdDialect final : public Dialect {
   bool greeted_ = false;
   uint32_t first_id_ = 1;  // of streams_.front()
   std::deque<Stream> streams_;
-  std::deque<uint32_t> waiting_;  // slots, for window to send in
-  int64_t window_ = 65'535;       // to send, of the connection
+  std::deque<uint32_t> waiting_;  // slots that wait for flow-control window
+  int64_t window_ = 65'535;       // the connection's HTTP/2 send window
   uint32_t owed_ = 0;             // window to give back
 };
 

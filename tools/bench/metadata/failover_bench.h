@@ -13,7 +13,7 @@ namespace dogfs::tool {
 class Output;
 
 struct FailoverBenchOptions {
-  std::filesystem::path directory;  // empty: a temporary one
+  std::filesystem::path directory;  // empty: a temporary directory
   uint32_t rounds = 10;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 // The benchmark of metadata: a local cluster of its own (3 metadata servers, one chunk server to
-// make it a cluster), closed loops of so many operations under way, and the null log beside it;
-// with `against`, another store takes turns, too. Seconds of a shared machine say little: read the
+// make it a cluster), closed loops of concurrent operations, and the null log as a baseline; with
+// `against`, another store takes turns, too. Timings on a shared machine say little: read the
 // ratios, the CPU time and the syncs for each operation.
 
 #include <cstdint>
@@ -17,9 +17,9 @@ namespace dogfs::tool {
 class Output;
 
 struct MetaBenchOptions {
-  std::filesystem::path directory;  // empty: a temporary one
+  std::filesystem::path directory;  // empty: a temporary directory
   std::string against;              // "", "etcd"
-  double seconds = 2;               // of each measurement, after half as long unmeasured
+  double seconds = 2;               // duration of each measurement, after a warm-up half as long
   uint32_t rounds = 1;
   std::vector<uint32_t> in_flight{1, 8, 64, 256, 1024};
   std::vector<std::string> operations{"renew", "create", "stat", "list", "rename"};
@@ -27,7 +27,7 @@ struct MetaBenchOptions {
 };
 
 // Reports a line for every measurement, and with `against` a summary of ratios. Leaves nothing
-// behind, also when SIGINT, SIGTERM or SIGHUP ends it: that, or 0, goes to `signal`. Must run
+// behind, also when SIGINT, SIGTERM or SIGHUP ends it: `signal` gets that signal, or 0. Must run
 // before this process has any thread.
 Result<void> run_meta_bench(Output& output, const MetaBenchOptions& options, int& signal);
 

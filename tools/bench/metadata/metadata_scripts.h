@@ -7,7 +7,7 @@
 //   list    a page of kListPage of their directory, with attributes
 //   rename  of an own file, forth and back
 //
-// Everything lies below kBenchDirectory; prepare what is listed with the listed script.
+// Everything is below kBenchDirectory; kMakeListed creates the files for stat and list.
 
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,5 @@
 #pragma once
-// NullLog: the yardstick of `dogfs bench meta`. One process that appends what came, 64 bytes an
+// NullLog: the baseline of `dogfs bench meta`. One process that appends its input, 64 bytes an
 // operation, to a file, syncs it with fdatasync, and sends it back: the least that a durable log
 // costs, without replication, order, checks or state. NullDialect is how Load talks to it.
 

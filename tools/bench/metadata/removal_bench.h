@@ -15,12 +15,12 @@ class Output;
 struct RemovalBenchOptions {
   std::filesystem::path directory;  // empty: a temporary directory
   uint64_t blocks = 1'000'000;
-  uint64_t real_blocks = 10'000;  // of those
-  uint32_t samples = 15;          // during the removal; 0: until the last block is gone
+  uint64_t real_blocks = 10'000;  // how many of `blocks` have real shards
+  uint32_t samples = 15;          // samples during the removal; 0: until the last block is gone
   double seconds = 2;             // of one sample; a pause of four times as long follows
 };
 
-// Leaves nothing behind, as run_data_bench.
+// Removes all its files and processes, even after a signal, like run_data_bench().
 Result<void> run_removal_bench(Output& output, const RemovalBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

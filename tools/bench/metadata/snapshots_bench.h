@@ -19,7 +19,7 @@ struct SnapshotsBenchOptions {
   uint64_t puts = 1000;  // of each kind, in each round and cluster
 };
 
-// Leaves nothing behind, as run_data_bench.
+// Removes all its files and processes, even after a signal, like run_data_bench().
 Result<void> run_snapshots_bench(Output& output, const SnapshotsBenchOptions& options, int& signal);
 
 }  // namespace dogfs::tool

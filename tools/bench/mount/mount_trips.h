@@ -10,7 +10,7 @@ namespace dogfs::tool {
 
 struct MountTrips {
   uint64_t queries = 0;
-  uint64_t entries = 0;  // without those of uploads
+  uint64_t entries = 0;  // log entries, excluding the entries of uploads
 };
 
 Result<MountTrips> trips_of_mount(uint16_t port);

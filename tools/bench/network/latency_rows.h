@@ -7,7 +7,7 @@
 
 namespace dogfs::tool {
 
-// `dogfs stat` with the addresses of all metadata servers, the start of its process included.
+// Times `dogfs stat`, including process start, given the addresses of all metadata servers.
 Result<double> time_stat_command(NetworkScene& scene);
 // A connected client puts a new file of 64 KiB, or gets such a file that it has not seen before.
 Result<double> time_small_transfer(NetworkScene& scene, bool upload);

@@ -19,10 +19,10 @@ struct NetworkBenchOptions {
   static constexpr uint64_t kBytesMin = 4 * limits::kMiB;            // servers encode smaller files
   static constexpr uint64_t kBytesMax = uint64_t{4} * limits::kGiB;  // an S3 object is in memory
 
-  std::filesystem::path directory;  // empty: a temporary one
+  std::filesystem::path directory;  // empty: a temporary directory
   std::vector<std::string> networks{"home-line", "office", "data-centre", "long-haul"};
-  std::vector<std::string> rows;  // empty: all that suit the network and this user's rights
-  uint64_t bytes = 0;             // 0: by the link's rate
+  std::vector<std::string> rows;  // empty: all rows that the network and this user's rights allow
+  uint64_t bytes = 0;             // 0: chosen from the link's rate
   bool no_simulator = false;
 };
 

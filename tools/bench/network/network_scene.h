@@ -1,8 +1,8 @@
 #pragma once
 // NetworkScene: a secure cluster with the product's defaults on a staged network, and a host for
-// one client. This program stands beside the servers, so it stores and verifies files without
-// crossing the client's link. Owned by the benchmark; takes its processes and files along. One
-// thread.
+// one client. This program runs on the servers' side, so it stores and verifies files without
+// crossing the client's link. Owned by the benchmark; the destructor removes its processes and
+// files. One thread.
 
 #include <filesystem>
 #include <functional>
@@ -28,8 +28,8 @@ struct Crossing {
   double servers_cpu_seconds = 0;
   double bench_cpu_seconds = 0;  // the delay line, and the clients of S3 and of plain TCP
   double machine_busy = 0;       // the share of all cores, other programs included
-  uint64_t failed = 0;           // requests
-  std::optional<Error> error;    // the first
+  uint64_t failed = 0;           // failed requests
+  std::optional<Error> error;    // the first error
 };
 
 class NetworkScene {

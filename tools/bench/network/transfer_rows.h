@@ -16,7 +16,7 @@ struct LinkTransfer {
   std::string name;  // of a new top-level directory
   Through through = Through::kCommand;
   bool upload = false;
-  uint32_t files = 1;  // only a command moves several
+  uint32_t files = 1;  // more than one only with Through::kCommand
   uint64_t file_bytes = 0;
 };
 

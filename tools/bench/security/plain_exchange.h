@@ -1,7 +1,7 @@
 #pragma once
-// The floor of TLS: two threads exchange requests and replies over loopback, with blocking calls
-// and no protocol. With TLS they use OpenSSL's own sockets and buffers, and the cluster's cipher.
-// The caller ignores SIGPIPE.
+// The minimum cost of TLS: two threads exchange requests and replies over loopback, with blocking
+// calls and no protocol. With TLS they use OpenSSL's own sockets and buffers, and the cluster's
+// cipher. The caller ignores SIGPIPE.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@ struct PlainExchange {
   size_t request_bytes = 128;
   size_t reply_bytes = 4096;
   size_t in_flight = 1;  // requests that are sent together
-  uint64_t batches = 1;  // of so many requests
+  uint64_t batches = 1;  // each batch has `in_flight` requests
   // If set, each reply is the next part of this file, which holds at least one reply. Otherwise the
   // replies of a batch come from memory, in one write.
   std::filesystem::path file = {};

@@ -13,7 +13,7 @@ namespace dogfs::tool {
 class Output;
 
 struct TlsBenchOptions {
-  std::filesystem::path directory;      // empty: a temporary one
+  std::filesystem::path directory;      // empty: a temporary directory
   uint64_t bytes = 128 * limits::kMiB;  // of the file
   uint32_t rounds = 9;
 };

@@ -1,6 +1,6 @@
 #pragma once
-// What the pointers of the C interface point to, and the one place where exceptions become
-// statuses.
+// The structs behind the opaque pointers of the C interface, and the one place where exceptions
+// become statuses.
 
 #include <functional>
 #include <memory>

@@ -17,7 +17,7 @@ class Options {
  public:
   Options(dogfs_options given, std::initializer_list<std::string_view> known);
 
-  // Absent: empty, false, or nothing.
+  // For an absent option these getters return "", false and nothing.
   std::string text(const std::string& name) const;
   bool flag(const std::string& name) const;
   std::optional<uint64_t> number(const std::string& name, uint64_t least, uint64_t most) const;

@@ -1,6 +1,6 @@
 #pragma once
 // Ends the clients that a program has not ended when it exits. Otherwise their threads would run on
-// while exit() takes OpenSSL apart. The runtimes of other languages seldom free everything.
+// while exit() tears down OpenSSL. The runtimes of other languages seldom free everything.
 
 #include <memory>
 
@@ -8,7 +8,7 @@
 
 namespace dogfs::c {
 
-// From any thread. Does not keep the worker alive.
+// May be called from any thread. Does not keep the worker alive.
 void shut_down_at_exit(const std::shared_ptr<BlockingClient::Worker>& worker);
 
 }  // namespace dogfs::c

@@ -42,7 +42,7 @@ class Killed : public Failure {
  public:
   explicit Killed(const std::string& message) : Failure(Code::kClosed, message) {}
 };
-// Takes the place of Killed after a thousand such calls, to end a loop that retries for ever.
+// Thrown instead of Killed after a thousand failed calls, to end a loop that retries forever.
 struct KilledForGood {};
 
 class BlockingClient {
@@ -51,11 +51,11 @@ class BlockingClient {
  public:
   class Worker;  // where the calls run; not for programs
 
-  // What stat() and list() tell.
+  // The result of stat() and list().
   struct Entry {
     std::string name;  // without its directory
     bool directory = false;
-    uint64_t bytes = 0;         // of a file
+    uint64_t bytes = 0;         // the size of a file
     int64_t modified_unix = 0;  // seconds
   };
 
@@ -65,7 +65,7 @@ class BlockingClient {
     bool parents = false;           // makes the directories above the file
     std::string policy = {};        // such as "rep-3", in place of the directory's storage policy
     std::string key_name = {};      // encrypts the file with this key of the cluster's key ring
-    std::string customer_key = {};  // or with these 32 bytes, which every reader must then give
+    std::string customer_key = {};  // or encrypts with this 32-byte key, which readers must give
   };
 
   // One version of a file, as open() found it. Reads at any offsets do not ask the metadata servers
@@ -74,9 +74,9 @@ class BlockingClient {
   class File {
    public:
     uint64_t size() const;
-    // Fewer bytes when the file ends before.
+    // Returns fewer bytes if the file ends first.
     std::string read(uint64_t offset, size_t length) const;
-    // The same into `length` bytes of the caller's memory. Returns how many were read.
+    // Reads up to `length` bytes into the caller's memory. Returns how many were read.
     size_t read(uint64_t offset, char* into, size_t length) const;
 
    private:
@@ -105,11 +105,11 @@ class BlockingClient {
   explicit BlockingClient(std::string_view metadata_servers);
   // For SimulatedCluster (dogfs/sim.h).
   explicit BlockingClient(std::shared_ptr<Worker> worker) : worker_(std::move(worker)) {}
-  ~BlockingClient();  // no call may be under way
+  ~BlockingClient();  // no call may be in flight
   BlockingClient(const BlockingClient&) = delete;
   BlockingClient& operator=(const BlockingClient&) = delete;
 
-  // Stores a file, in place of one that is there. The directory has to be there.
+  // Stores a file, replacing any existing file. The directory must exist.
   void put(const std::string& path, std::string_view bytes);
   void put(const std::string& path, std::istream& bytes);
   void put(const std::string& path, std::string_view bytes, const WriteOptions& options);
@@ -120,32 +120,32 @@ class BlockingClient {
   void copy(const std::string& from, const std::string& to);
   void copy(const std::string& from, const std::string& to, const WriteOptions& options);
 
-  // All of a file, or a part: fewer bytes when the file ends before.
+  // Reads a whole file, or a range. Returns fewer bytes if the file ends first.
   std::string get(const std::string& path, uint64_t offset = 0, uint64_t length = UINT64_MAX);
   void get(const std::string& path, std::ostream& bytes);
 
   // With `hold`, a lease keeps the bytes while the file is open, even if it is replaced or removed.
   File open(const std::string& path, bool hold = false);
 
-  // Puts a record behind the end of a file, which is made if it is not there. Any number of
-  // programs may do so at once: each record lies there whole, and once. Returns where it begins.
+  // Appends a record to a file, which is created if it is missing. Any number of programs may
+  // append at once: each record is stored whole, and exactly once. Returns the record's offset.
   uint64_t append(const std::string& path, std::string_view record);
 
-  // What a directory holds, by name.
+  // The entries of a directory, sorted by name.
   std::vector<Entry> list(const std::string& path);
   // A page: the `count` entries that follow the name `after`, or fewer at the end.
   std::vector<Entry> list_page(const std::string& path, const std::string& after, size_t count);
   Entry stat(const std::string& path);
   bool exists(const std::string& path);
-  // Of a file, for conditions. Ask for the version before you read the bytes that you will replace.
+  // The file's version, for conditional writes. Get it before you read the bytes to be replaced.
   std::string version(const std::string& path);
 
-  // Makes a directory and those above it; one that is there is no error.
+  // Creates a directory and its missing parents. An existing directory is not an error.
   void make_directory(const std::string& path);
   void rename(const std::string& from, const std::string& to);
-  // The same, and gives a warning if unencrypted files have entered an encrypted directory.
+  // Like rename(), but returns a warning if unencrypted files have entered an encrypted directory.
   std::string rename_with_warning(const std::string& from, const std::string& to);
-  // A directory only when it is empty, or with all that is in it.
+  // Removes a file or an empty directory, or with `recursive` a whole tree.
   void remove(const std::string& path, bool recursive = false);
   // Code::kPrecondition unless the file has this version().
   void remove_version(const std::string& path, const std::string& version);
@@ -159,7 +159,7 @@ class BlockingClient {
   // For administrators. Gives a warning if the last records of appended files are missing.
   std::string create_snapshot(const std::string& path, const std::string& name);
   void delete_snapshot(const std::string& path, const std::string& name);
-  // Those at, above and below the path, the oldest first.
+  // The snapshots at, above and below the path, the oldest first.
   std::vector<Snapshot> snapshots(const std::string& path = "/");
   // A client that reads each path in the nearest snapshot of this name. Changes get Code::kDenied.
   BlockingClient at_snapshot(const std::string& name) const;
@@ -171,7 +171,7 @@ class BlockingClient {
   Worker& writer() const;
 
   const std::shared_ptr<Worker> worker_;
-  const std::string snapshot_;  // empty: the present
+  const std::string snapshot_;  // empty: reads the live tree
 };
 
 }  // namespace dogfs

@@ -1,7 +1,6 @@
 #pragma once
-// Of `dogfs admin`: the metadata servers' Raft group, for an operator: show it, add, remove and
-// replace members, move leadership. Every change prints its plan; --dry-run prints it and does
-// nothing.
+// The `dogfs admin` commands for the metadata servers' Raft group: show it, add, remove and replace
+// members, move leadership. Every change prints its plan; --dry-run prints it and does nothing.
 
 namespace CLI {
 class App;
@@ -11,7 +10,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// `admin` is the command that they are part of.
+// Adds the commands as subcommands of `admin`.
 void add_admin_commands(CLI::App& admin, Output& output);
 
 }  // namespace dogfs::tool

@@ -1,6 +1,6 @@
 #pragma once
-// What `dogfs admin disks` shows: the disks of all chunk servers, as each said last, and which
-// servers do not answer any more. The leader tells both.
+// The output of `dogfs admin disks`: the disks of all chunk servers as last reported, and the
+// servers that are unresponsive. Both come from the leader.
 
 #include <vector>
 
@@ -11,8 +11,8 @@ namespace dogfs::tool {
 
 class Output;
 
-// By the names of the servers. One that fell silent before this leader was elected has told it
-// nothing: then the cluster map speaks for it, in one row without a directory.
+// Sorted by server name. A server that became unresponsive before this leader was elected has
+// reported nothing, and gets one row from the cluster map, without a directory.
 void show_disks(Output& output, std::vector<proto::DiskReports> servers,
                 const placement::ClusterMap& map);
 

@@ -1,6 +1,6 @@
 #pragma once
-// What an operator does with chunk servers: ask whether they may stop, empty them, remove them.
-// The commands are added by admin_commands.cc; these functions are what they do.
+// An operator's actions on chunk servers: ask whether they may stop, drain them, remove them. The
+// commands are added by admin_commands.cc; these functions implement them.
 
 #include <string>
 #include <vector>
@@ -21,26 +21,27 @@ namespace dogfs::tool {
 
 class Output;
 
-// kPrecondition when data could not be read, or nothing stored, with all of them stopped.
+// Fails with kPrecondition if stopping all `servers` would make data unreadable or block writes.
 Task<Result<void>> tell_whether_to_stop(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
                                         Output& output, std::vector<std::string> servers);
 
 struct DrainRequest {
   std::vector<std::string> servers;
   bool plan = false;     // only tell what would be moved
-  bool cancel = false;   // they take shards again
-  bool no_wait = false;  // return when it has begun
+  bool cancel = false;   // cancel the drain, so the servers accept shards again
+  bool no_wait = false;  // return as soon as the drain has begun
 };
 Task<Result<void>> drain(Env& env, nodes::GroupAdmin& admin, Output& output, DrainRequest request);
 
-// For a dry run. kPrecondition: the leader would refuse to remove it, or data would be lost.
+// For a dry run. kPrecondition: the leader would refuse to remove the server, or data would be
+// lost.
 Task<Result<void>> tell_whether_to_remove(Env& env, nodes::Client& client, nodes::GroupAdmin& admin,
                                           Output& output, std::string server, bool lost);
 
 struct RemovalRequest {
   std::string server;
-  bool lost = false;   // although it has shards
-  bool force = false;  // although blocks are lost with it
+  bool lost = false;   // remove the server even if it still has shards
+  bool force = false;  // remove the server even if blocks are lost with it
 };
 Task<Result<void>> remove_chunk_server(nodes::GroupAdmin& admin, Output& output,
                                        RemovalRequest request);

@@ -1,6 +1,6 @@
 #pragma once
-// What commands do that ask the metadata leader about the cluster itself: they get, beside a
-// client, a GroupAdmin, whose connections live as long as the command.
+// Runs the commands that ask the metadata leader about the cluster itself. They get a client and a
+// GroupAdmin, whose connections live as long as the command.
 
 #include <functional>
 #include <string>
@@ -19,7 +19,7 @@ using AdminBody = std::function<Task<Result<void>>(Context, nodes::GroupAdmin&)>
 // As run_command(), with a GroupAdmin whose connections are kept as long as the body runs.
 void run_admin_command(Output& output, const std::string& cluster, const AdminBody& body);
 
-// How a change begins and ends, as text and as JSON.
+// Print the plan of a change and its completion, as text or as JSON.
 void show_admin_plan(Output& output, const std::vector<std::string>& plan, bool dry_run);
 void show_admin_done(Output& output);
 

@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs why`: where each shard of a file lies. `dogfs fsck`: whether every file has what it
-// should, and every server what the metadata say.
+// `dogfs why`: where each shard of a file is stored. `dogfs fsck`: whether every file has all its
+// shards, and every server the shards that the metadata list.
 
 namespace CLI {
 class App;

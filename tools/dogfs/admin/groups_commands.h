@@ -10,7 +10,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// `admin` is the command that they are part of.
+// Adds the commands as subcommands of `admin`.
 void add_groups_commands(CLI::App& admin, Output& output);
 
 }  // namespace dogfs::tool

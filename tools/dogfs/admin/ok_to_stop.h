@@ -1,5 +1,5 @@
 #pragma once
-// `dogfs admin ok-to-stop`, for servers of both kinds. Metadata servers are judged by quorums and
+// `dogfs admin ok-to-stop`, for servers of both kinds. Metadata servers are checked by quorums and
 // the master key, and chunk servers by their shards. It changes nothing; one thread.
 
 #include <string>
@@ -10,8 +10,8 @@
 
 namespace dogfs::tool {
 
-// `words`: names or ids of servers, "zone:NAME" or "machine:HOST".
-// kPrecondition: not now; kNotFound.
+// `words`: names or ids of servers, "zone:NAME" or "machine:HOST". kPrecondition: stopping is
+// unsafe now; kNotFound.
 Task<Result<void>> answer_ok_to_stop(Context context, nodes::GroupAdmin& admin,
                                      std::vector<std::string> words);
 

@@ -27,10 +27,10 @@ class Command {
   Command& option(const std::string& names, std::optional<std::string>& into,
                   const std::string& what);
   Command& number(const std::string& names, std::optional<uint64_t>& into, const std::string& what);
-  // As in 10MiB.
+  // An option that takes a size, such as 10MiB.
   Command& size(const std::string& names, std::optional<uint64_t>& into, const std::string& what);
 
-  // Arguments, by their place; those without a default have to be given.
+  // Positional arguments. An argument without a default is required.
   Command& argument(const std::string& name, std::string& into, const std::string& what = "");
   Command& argument(const std::string& name, std::string& into, const std::string& what,
                     const std::string& otherwise);
@@ -41,9 +41,9 @@ class Command {
 
   // "-h,--human" as in ls and du: then help is --help alone.
   Command& human_option(bool& into);
-  // It has subcommands, of which one may be given instead of its own arguments.
+  // Allows one subcommand to be given instead of this command's own arguments.
   Command& may_have_subcommand();
-  // Not called when a subcommand of it was given.
+  // Sets the command's action, which is not called if a subcommand was given.
   Command& on_run(std::function<void()> run);
 
   CLI::App& app() const { return *app_; }

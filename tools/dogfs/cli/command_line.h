@@ -1,6 +1,6 @@
 #pragma once
-// The words of a command line, before they are read: what people put in another order or type with
-// one dash is set right, and a wrong word is named with the one that was probably meant.
+// Normalises a command line before it is parsed: misplaced options and long options with one dash
+// are corrected, and an unknown word gets a suggestion.
 
 #include <string>
 #include <vector>
@@ -29,10 +29,10 @@ void take_words_whole(CLI::App& app);
 // The innermost command of those that the words named.
 const CLI::App& last_command(const CLI::App& app);
 
-// "dogfs cluster up".
+// The command's full name, such as "dogfs cluster up".
 std::string full_name(const CLI::App& app);
 
-// What was wrong with words that were read, for a person, with the command whose help to read.
+// A human-readable message for a parse error, which names the command whose help to read.
 std::string explain_usage(const CLI::App& app, const CLI::ParseError& wrong);
 
 }  // namespace dogfs::tool

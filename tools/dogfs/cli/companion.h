@@ -1,7 +1,7 @@
 #pragma once
-// The simulator and the benchmarks are programs of their own beside `dogfs`, so that who only
-// stores files need not build them. `dogfs sim ...` becomes `dogfs-sim ...`, as git does with its
-// commands; `dogfs cluster run` and `dogfs admin rehearse` are that program's, too.
+// The simulator and the benchmarks are programs of their own beside `dogfs`, so that users who only
+// store files need not build them. `dogfs sim ...` becomes `dogfs-sim ...`, as git does with its
+// commands; `dogfs cluster run` and `dogfs admin rehearse` run in dogfs-sim, too.
 
 #include <string>
 #include <vector>
@@ -11,7 +11,7 @@
 namespace dogfs::tool {
 
 struct Companion {
-  const char* group;    // the command that it stands below; "": none
+  const char* group;    // the parent command; "": none
   const char* command;  // "sim"
   const char* program;
   const char* what;
@@ -24,12 +24,12 @@ inline constexpr Companion kCompanions[] = {
     {"admin", "rehearse", "dogfs-sim", "Play a step on a simulated copy of the cluster"},
 };
 
-// When the first words are a companion's command this process becomes that program. Returns when
-// they are not, or with the reason why it cannot.
+// Replaces this process with a companion program if the first words name its command. Returns
+// normally if they do not, and an error if the program cannot be started.
 Result<void> become_companion(const std::vector<std::string>& words);
 
-// The path of the program that has the commands of servers: this one, or the one beside it when
-// this is a companion.
+// The path of the program that runs servers: this program, or, in a companion program, the `dogfs`
+// in the same directory.
 Result<std::string> server_program();
 
 }  // namespace dogfs::tool

@@ -1,6 +1,6 @@
 #pragma once
-// Context: what a command works with. A value of references; whoever makes it keeps all of it alive
-// until the command has ended.
+// Context: the Env, client and output of a command. A value of references; its creator keeps all
+// three alive until the command has ended.
 
 namespace dogfs {
 class Env;

@@ -1,8 +1,7 @@
 #pragma once
-// HeldSignals: makes SIGINT, SIGTERM and SIGHUP wait, for a program that must clean up behind
-// itself and looks from time to time whether one came. Made before any thread; threads and forks
-// inherit it, processes that are spawned need not. One at a time; the one that came is taken by
-// signal().
+// HeldSignals: blocks SIGINT, SIGTERM and SIGHUP, for a program that must clean up and polls for
+// them. Create it before any thread; threads and forks inherit the mask, spawned processes need
+// not. Only one may exist at a time. signal() consumes a pending signal.
 
 namespace dogfs::tool {
 
@@ -13,10 +12,10 @@ class HeldSignals {
   HeldSignals(const HeldSignals&) = delete;
   HeldSignals& operator=(const HeldSignals&) = delete;
 
-  // The first that came since it was made, or 0.
+  // The first signal that arrived since construction, or 0.
   int signal();
 
-  // Lets them through for its own lifetime, to code that handles them.
+  // Unblocks the signals during its lifetime, for code that handles them itself.
   class Released {
    public:
     Released();

@@ -1,7 +1,7 @@
 #pragma once
-// The last name of a path: what something is called where it goes when a person names only a
-// directory. For local paths and paths of a cluster, which both have slashes. Text only: nobody is
-// asked whether there is such a file.
+// The last component of a path, which names the copy when the destination is a directory. For local
+// paths and cluster paths alike. It works on the text only, and does not check that the file
+// exists.
 
 #include <string>
 #include <string_view>

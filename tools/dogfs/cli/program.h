@@ -1,6 +1,6 @@
 #pragma once
-// What the programs `dogfs`, `dogfs-sim` and `dogfs-bench` do with a command line: the same names
-// of variables, errors and exit codes.
+// The command-line handling shared by `dogfs`, `dogfs-sim` and `dogfs-bench`: the same names of
+// variables, errors and exit codes.
 
 #include <string>
 #include <vector>
@@ -19,8 +19,8 @@ struct Program {
   const char* name;  // as people call it: "dogfs", "dogfs sim"
   const char* what;
   void (*add_commands)(CLI::App&, Output&);
-  // Starts another program in place of this one when the words begin with a command that is one.
-  // Returns when they do not, or with the reason why it cannot.
+  // Replaces this process with another program if the words name that program's command. Returns
+  // normally if they do not, and an error if the program cannot be started.
   Result<void> (*hand_over)(const std::vector<std::string>& words) = nullptr;
 };
 

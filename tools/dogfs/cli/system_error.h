@@ -1,7 +1,7 @@
 #pragma once
-// What the operating system said, as an Error: the one place where an errno becomes a code and so
-// an exit code. Take the errno at once, before another call replaces it. Text is the system's own,
-// behind what it was about.
+// Converts an errno to an Error: the one place where an errno becomes a Code, and so an exit code.
+// Save errno at once, before another call replaces it. The message is the subject, followed by the
+// system's own text.
 
 #include <string_view>
 

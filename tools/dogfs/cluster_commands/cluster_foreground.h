@@ -1,5 +1,5 @@
 #pragma once
-// A local cluster under a process that stays, as process 1 of a container has to. That process
+// A local cluster under a long-lived process, as process 1 of a container has to. That process
 // starts servers again when they end, collects its orphans, and copies the warnings and errors of
 // the servers to standard error. Call it before any thread is started.
 

@@ -9,7 +9,7 @@
 
 namespace dogfs::tool {
 
-// Splits the metadata into so many groups, and waits until each rests on its own few servers.
+// Splits the metadata into `groups` groups, and waits until each has moved to its final servers.
 Result<void> partition_cluster(const LocalCluster& cluster, uint32_t groups);
 
 // Waits until every group has a leader. kPrecondition when there are not `expected` groups.

@@ -1,7 +1,7 @@
 #pragma once
-// ClusterJoining: servers of a local cluster that were started, until each of them takes part. A
-// chunk server listens before the cluster has admitted it, and greets nobody until then; a metadata
-// server until its data directory is open. Owned by the task that waits, which runs run() beside.
+// ClusterJoining: tracks newly started servers of a local cluster until each has joined. A chunk
+// server listens, but completes no handshake, until the cluster has admitted it; a metadata server,
+// until its data directory is open. Owned by the waiting task, which also runs run().
 
 #include <string>
 #include <vector>
@@ -17,9 +17,9 @@ class ClusterJoining {
 
   // Keeps the connections; ends only by cancellation.
   Task<> run() { return rpc_.run(); }
-  // Asks those that did not take part yet, for a moment each; whether all do.
+  // Briefly polls each server that has not joined yet. Returns whether all have joined.
   Task<bool> done();
-  // Whom done() still waits for; one of them at least, while it is false.
+  // The servers that have not joined yet; never empty while done() returns false.
   const std::vector<LocalNode>& missing() const { return missing_; }
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
-// What a server of a local cluster said last in its log, since it was started: for messages that
-// tell why it does not take part.
+// Reads the last log lines of a local cluster's server since its start: for messages that tell why
+// it has not joined.
 
 #include <optional>
 #include <string>
@@ -10,9 +10,9 @@
 
 namespace dogfs::tool {
 
-// The text of its last warning or error; empty: there is none.
+// The text of the server's last warning or error; empty: there is none.
 std::string last_complaint(const ServerProcess& process);
-// Why it ended by itself. Nothing when it did not say.
+// The error with which the server exited, or nothing if its log has none.
 std::optional<Error> reason_of_end(const ServerProcess& process);
 
 }  // namespace dogfs::tool

@@ -10,7 +10,7 @@
 
 namespace dogfs::tool {
 
-// The cluster is secure, and this server has neither a certificate nor the recovery file.
+// Whether the cluster is secure, and this server has neither a certificate nor the recovery file.
 bool needs_token(const LocalCluster& cluster, const LocalNode& node);
 
 // The names of those among `nodes` whose key was revoked, or ended with its authority. Empty for an

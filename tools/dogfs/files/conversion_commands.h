@@ -11,7 +11,7 @@
 
 namespace dogfs::tool {
 
-// Before the storage policy changes. kUnsupported: the cluster's version is too old.
+// Call it before the storage policy changes. kUnsupported: the cluster's version is too old.
 Task<Result<void>> check_can_convert(Context context);
 Task<Result<void>> show_conversion_plan(Context context, std::string path, placement::Policy policy,
                                         std::optional<uint64_t> rate);

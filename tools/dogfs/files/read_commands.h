@@ -1,6 +1,6 @@
 #pragma once
-// The commands that print what files hold: cat, head, tail. File bytes take standard output; with
-// --json what is said of them goes to standard error.
+// The commands that print file contents: cat, head, tail. File bytes take standard output; with
+// --json the JSON goes to standard error.
 
 namespace CLI {
 class App;

@@ -1,6 +1,6 @@
 #pragma once
-// The commands about space: du for what directories hold, df for the disks below them, quota for
-// what a directory may hold.
+// The commands about space: du for the usage of directories, df for the free space on disks, and
+// quota for the limits of a directory.
 
 namespace CLI {
 class App;

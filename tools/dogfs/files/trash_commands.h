@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs trash`: how long removed files are kept, which there are, and how they come back to where
-// they were.
+// `dogfs trash`: how long removed files are kept, which there are, and how to restore them to their
+// original paths.
 
 namespace CLI {
 class App;

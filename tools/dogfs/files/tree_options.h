@@ -17,7 +17,7 @@ class App;
 
 namespace dogfs::tool {
 
-// As they were typed. They live as long as the command.
+// The options as the user typed them. They live as long as the command.
 struct TreeOptions {
   std::vector<FilterRule> rules;
   bool verbose = false;
@@ -36,8 +36,8 @@ Result<PathFilter> parse_filter(const TreeOptions& options, const std::vector<st
 // The filter of a command, for each of its sources.
 class SourceFilter {
  public:
-  // Judges names if there are several `typed` sources, or if a pattern stands for them: then the
-  // user has not chosen each directory. kInvalid: a bad rule.
+  // Also filters the sources' own names if there are several `typed` sources, or if a pattern
+  // stands for them: then the user has not chosen each directory. kInvalid: a bad rule.
   static Result<SourceFilter> parse(const TreeOptions& options,
                                     const std::vector<std::string>& typed);
 

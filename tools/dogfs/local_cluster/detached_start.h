@@ -14,8 +14,8 @@ namespace dogfs::tool {
 struct DetachedProgram {
   std::filesystem::path program;
   std::vector<std::string> arguments;
-  std::filesystem::path directory;  // its working directory
-  std::filesystem::path log;        // gets its output
+  std::filesystem::path directory;  // the program's working directory
+  std::filesystem::path log;        // receives the program's output
 };
 
 // kIo, or the error of `record`. After an error the program does not run.

@@ -1,6 +1,6 @@
 #pragma once
 // The gateway of a local cluster, in its directory "gateway": a process beside its servers, which
-// starts and stops with them once there is one. Who calls holds no lock: one that runs is left
+// starts and stops with them once there is one. Callers hold no lock: a running gateway is left
 // alone.
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace dogfs::tool {
 
-// In commands that take the name of a server.
+// The gateway's name in commands that take the name of a server.
 inline constexpr std::string_view kGatewayName = "gateway";
 
 struct LocalGateway {
@@ -23,7 +23,7 @@ struct LocalGateway {
 };
 
 struct GatewayState {
-  std::optional<int> pid;          // when it runs
+  std::optional<int> pid;          // set if the gateway is running
   std::optional<Address> address;  // none before its first start, also in a copied cluster
   bool listens = false;
 };
@@ -32,15 +32,15 @@ bool has_gateway(const LocalCluster& cluster);
 ServerProcess gateway_process(const LocalCluster& cluster);
 // None if the cluster has no gateway.
 std::optional<GatewayState> gateway_state(const LocalCluster& cluster);
-// Starts it if it does not run, and waits until it serves. The first time it gets an address and a
-// root key. A `port` replaces the kept one, but 0 only asks for a free port if none is kept.
-// kPrecondition: the gateway runs on another port. kExists: the port is taken.
+// Starts the gateway if it does not run, and waits until it serves. The first time it gets an
+// address and a root key. A `port` replaces the stored port, but 0 only asks for a free port if
+// none is kept. kPrecondition: the gateway runs on another port. kExists: the port is taken.
 // `everywhere`: from now on it listens on all IPv4 addresses of the machine.
 Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<uint16_t> port = {},
                                    bool everywhere = false);
-// False: there was none to stop.
+// Returns false if no gateway was running.
 Result<bool> stop_gateway(const LocalCluster& cluster);
-// A copy of a cluster's directory gets one of its own.
+// Detaches a copied cluster directory from the original's gateway, so that it gets its own.
 Result<void> forget_gateway(const std::filesystem::path& directory);
 
 }  // namespace dogfs::tool

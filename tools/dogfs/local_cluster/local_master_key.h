@@ -9,14 +9,14 @@
 
 namespace dogfs::tool {
 
-// The file's path. It is made once only: a key that was taken away is not replaced by another.
+// Returns the key file's path. The file is created only once: a removed key is never replaced.
 Result<std::filesystem::path> local_master_key(const std::filesystem::path& cluster_directory);
 
-// Of a key that the operator gives, before anything is changed. kInvalid: it is a command, or no
-// key; kPrecondition: the cluster has another file.
+// Validates a master key that the operator gives, before anything is changed. kInvalid: it is a
+// command, or no key; kPrecondition: the cluster has another file.
 Result<void> check_given_master_key(const std::filesystem::path& cluster_directory,
                                     const MasterKeyPlace& given);
-// After that check: links the cluster's file to the given file, unless the cluster has its file.
+// After check_given_master_key(): links the cluster's key file to the given file, unless it exists.
 Result<void> link_given_master_key(const std::filesystem::path& cluster_directory,
                                    const MasterKeyPlace& given);
 

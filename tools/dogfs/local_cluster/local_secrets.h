@@ -20,19 +20,19 @@ std::filesystem::path recovery_file(const LocalCluster& cluster);
 std::filesystem::path admin_profile_file(const LocalCluster& cluster);
 std::filesystem::path token_file(const LocalCluster& cluster, const LocalNode& node);
 
-// Of a cluster that is created secure: writes those files that are missing. Does nothing once a
-// metadata server was started, or for another cluster.
+// For a cluster that is created secure: writes the secret files that are missing. Does nothing once
+// a metadata server was started, or for another cluster.
 Result<void> make_secrets(const LocalCluster& cluster);
 // Makes the key in DOGFS_ACCESS_KEY and DOGFS_SECRET_KEY the root key of a secure cluster that has
 // none yet, and warns if the cluster has another. True: the variables hold its root key. kInvalid.
 Result<bool> take_root_key_of_variables(const LocalCluster& cluster);
 // For the gateway. A secure cluster's missing file is written again from its other secrets.
 Result<RootKey> local_root_key(const LocalCluster& cluster);
-// After a replacement. Files with another key are kept as NAME.1.old and so on. May be repeated.
+// Stores a new root key. Files with another key are kept as NAME.1.old and so on. Idempotent.
 Result<void> adopt_root_key(const LocalCluster& cluster, const RootKey& root,
                             const std::optional<RecoveryFile>& recovery,
                             const std::optional<Profile>& profile);
-// Nothing for an open cluster. Errors of Profile::read.
+// Returns nothing for an open cluster. Errors of Profile::read.
 Result<std::optional<Profile>> admin_profile(const LocalCluster& cluster);
 
 }  // namespace dogfs::tool

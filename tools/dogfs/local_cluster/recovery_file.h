@@ -11,7 +11,7 @@
 
 namespace dogfs::tool {
 
-// In the working directory, unless a command is told another file.
+// The default name of the recovery file, in the working directory.
 inline constexpr std::string_view kRecoveryFileName = "dogfs-recovery.json";
 
 struct RecoveryFile {
@@ -19,16 +19,16 @@ struct RecoveryFile {
   trust::Foundation foundation;
   RootKey::Pair root;
 
-  // With a new authority, and a new id where `cluster` is 0. kInvalid: the secret is too short.
+  // Generates an authority, and a cluster id if `cluster` is 0. kInvalid: the secret is too short.
   static Result<RecoveryFile> make(ClusterId cluster, const RootKey::Pair& root);
   // kNotFound, kDenied; kInvalid names the file and the fault.
   static Result<RecoveryFile> read(const std::filesystem::path& path);
   std::string text() const;
-  // Durably. kExists: no file is ever replaced.
+  // Writes the file durably. Never replaces an existing file, but fails with kExists.
   Result<void> write(const std::filesystem::path& path) const;
 
   RootKey root_key() const { return {.key = root, .secure = true, .cluster = cluster}; }
-  // Of the root key, for the cluster at these servers.
+  // A client profile with the root key, for the cluster at these servers.
   Profile profile(std::vector<Address> servers) const;
 };
 

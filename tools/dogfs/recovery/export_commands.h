@@ -10,7 +10,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// Below the command `admin`.
+// Adds the commands as subcommands of `admin`.
 void add_export_commands(CLI::App& admin, Output& output);
 
 }  // namespace dogfs::tool

@@ -16,17 +16,17 @@ namespace dogfs::tool {
 
 struct ExportKeys {
   std::string first_authority;  // its fingerprint; no replacement changes it
-  uint64_t authorities = 0;     // that the cluster has had
+  uint64_t authorities = 0;     // how many authorities the cluster has had
   uint64_t retired_authorities = 0;
   trust::RootKeys root;
-  uint64_t access_keys = 0;  // of users
+  uint64_t access_keys = 0;  // the number of users' access keys
 
   void add_to(nlohmann::json& header) const;
-  // Nothing: the export is of an open cluster or an earlier release, or the field is damaged.
+  // Returns nothing for an export of an open cluster or an earlier release, or a damaged field.
   static std::optional<ExportKeys> of(const nlohmann::json& header);
 };
 
-// Nothing: the cluster is open, or does not tell this caller.
+// Returns nothing if the cluster is open, or does not tell this caller.
 Task<std::optional<ExportKeys>> ask_export_keys(Env& env, nodes::Client& client,
                                                 nodes::ClientOptions options);
 
@@ -34,7 +34,7 @@ Task<std::optional<ExportKeys>> ask_export_keys(Env& env, nodes::Client& client,
 // same first authority.
 std::vector<std::string> import_conflicts(const ExportKeys& exported, const ExportKeys& cluster);
 
-// After an import whose keys could not be compared. Nothing if no user has an access key.
+// A note for an import whose keys could not be compared; nothing if no user has an access key.
 Task<std::optional<std::string>> root_key_reminder(nodes::Client& client);
 
 }  // namespace dogfs::tool

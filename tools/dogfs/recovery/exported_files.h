@@ -1,6 +1,6 @@
 #pragma once
-// ExportedFiles: the named files of an export, and where their bytes lie, for a rescue. It holds
-// the rows of all files in memory, and trusts none of them. Blocks on the local file.
+// ExportedFiles: the named files of an export, and where their bytes are stored, for a rescue. It
+// holds the rows of all files in memory, and trusts none of them. Blocks on the local file.
 
 #include <filesystem>
 #include <functional>
@@ -18,17 +18,17 @@ namespace dogfs::tool {
 class ExportedFiles {
  public:
   struct File {
-    // Relative, of valid names. A noncurrent version is DIRECTORY/.dogfs-versions/ID/NAME.
+    // A relative path of valid names. A noncurrent version is DIRECTORY/.dogfs-versions/ID/NAME.
     std::filesystem::path path;
     metadata::FileHandle handle;  // of the row with the bytes
   };
 
-  // kNotFound; kInvalid: it is no export, or is cut short or damaged.
+  // Fails with kNotFound, or with kInvalid if the file is not an export, is truncated or damaged.
   static Result<ExportedFiles> read(const std::string& path);
 
   const std::vector<File>& files() const { return files_; }
   const metadata::FileRow& row(const File& file) const { return rows_.at(file.handle); }
-  // Gives the stretches of a file in order, through its spans. kCorrupt: a row is missing or wrong.
+  // Visits a file's data ranges in order, through its spans. kCorrupt: a row is missing or wrong.
   using Visit = std::function<void(const metadata::Stretch&)>;
   Result<void> visit(const File& file, const Visit& visit) const;
 

@@ -23,7 +23,7 @@ class NamedRescue {
     size_t incomplete = 0;
   };
 
-  // The export and the keys outlive it.
+  // `exported` and `keys` must outlive this object.
   NamedRescue(const ExportedFiles& exported, const RescueKeys& keys, std::filesystem::path into)
       : exported_(exported), keys_(keys), into_(std::move(into)) {}
 

@@ -1,6 +1,6 @@
 #pragma once
-// `dogfs admin rescue DIRECTORY... --into DIRECTORY`: what of files can be had when all metadata
-// are lost, and no export of them is left.
+// `dogfs admin rescue DIRECTORY... --into DIRECTORY`: recovers as much file data as possible when
+// all metadata are lost, and no export of them is left.
 
 namespace CLI {
 class App;
@@ -10,7 +10,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// Below the command `admin`.
+// Adds the command as a subcommand of `admin`.
 void add_rescue_command(CLI::App& admin, Output& output);
 
 }  // namespace dogfs::tool

@@ -27,14 +27,14 @@ class RescueKeys {
   // Without a ring and a master key it decrypts nothing. kInvalid; kNotFound: another master key.
   static Result<RescueKeys> open(const std::string& ring_file, const MasterKeyPlace& master);
 
-  // Replaces an encrypted file by its plain bytes. Nothing: it is not encrypted, or stays so.
+  // Decrypts a file in place. Returns nothing if it is not encrypted, or cannot be decrypted.
   Result<std::optional<DecryptedFile>> decrypt_file(const std::filesystem::path& path);
   // Writes each encrypted small file of a pack into `directory`.
   Result<std::vector<DecryptedFile>> decrypt_packed(const std::filesystem::path& block,
                                                     const std::filesystem::path& directory);
-  // Nothing: the ring lacks that key, or it is a customer's.
+  // Returns nothing if the ring lacks that key, or if it is a customer's key.
   std::optional<crypto::Key> data_key(const metadata::KeyReference& key) const;
-  // Files that were met without their key.
+  // The number of encrypted files whose key was not available.
   size_t still_encrypted() const { return still_encrypted_; }
 
  private:

@@ -1,5 +1,5 @@
 #pragma once
-// What the commands share that change a cluster's security: their options, the plan that they
+// Code shared by the commands that change a cluster's security: their options, the plan that they
 // print first, and waiting until every server has followed.
 
 #include <filesystem>
@@ -16,13 +16,13 @@ namespace dogfs::tool {
 // Lets the users' access keys serve native clients, and returns notes for a person. It belongs to
 // the part of the program that has the gateway.
 using PublishUsers = Task<Result<std::vector<std::string>>> (*)(Context, RootKey::Pair root);
-// Of the same part. Blocks. kDenied: the key, which comes from `file`, is not the cluster's.
+// Supplied with the gateway's code. Blocks. kDenied: the key from `file` is not the cluster's.
 using CheckRootKey = Result<void> (*)(const ClusterTarget&, const RootKey&,
                                       const std::string& file);
 
 struct SecurityRequest {
   std::string cluster;
-  std::string name;  // of a server or a token; of a file
+  std::string name;  // a server, a token or a file, depending on the command
   std::string root_key;
   std::string recovery_file;
   std::string role;
@@ -34,7 +34,7 @@ struct SecurityRequest {
   CheckRootKey check = nullptr;
 };
 
-// All of it outlives the command's task.
+// All referenced objects outlive the command's task.
 struct SecuritySession {
   Context context;
   nodes::SecurityAdmin& admin;
@@ -47,7 +47,7 @@ using SecurityPerform = Task<Result<void>> (*)(SecuritySession);
 struct SecurityCommand {
   Command command;
   std::shared_ptr<SecurityRequest> request;
-  // --dry-run, --force and --no-wait.
+  // Adds --dry-run, --force and --no-wait.
   SecurityCommand& with_plan();
 };
 // Runs `perform` with the user's profile.
@@ -62,9 +62,9 @@ using SecurityChange = std::function<Task<Result<nodes::SecurityPlan>>(nodes::Se
 // Prints the plan. kPrecondition when it locks somebody out, without --force.
 Task<Result<void>> show_security_plan(Output& output, nodes::SecurityStep step,
                                       SecurityChange change);
-// The plan, then the change, then wait_until_followed().
+// Prints the plan, makes the change, and calls wait_until_followed().
 Task<Result<void>> plan_and_change(SecuritySession session, SecurityChange change);
-// Until every server holds the new state, unless `no_wait`; then says "done". kUnavailable.
+// Waits until every server holds the new state, unless `no_wait`; then prints "done". kUnavailable.
 Task<Result<void>> wait_until_followed(Env& env, nodes::SecurityAdmin& admin, Output& output,
                                        bool no_wait);
 

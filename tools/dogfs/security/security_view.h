@@ -8,7 +8,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// What is open, what expires, and the next command.
+// Prints the gaps in the cluster's security, upcoming expiries, and the next command to run.
 void show_security(Output& output, const nodes::SecurityReport& report);
 void show_tokens(Output& output, const nodes::SecurityReport& report);
 void show_certificates(Output& output, const nodes::SecurityReport& report);

@@ -7,8 +7,8 @@
 
 namespace dogfs::tool {
 
-// What of these directories, or directly in them, this process may not use because it belongs to
-// another user, who that is, and what to type; one text for each directory that has such a thing.
+// Returns one message for each directory that is, or directly contains, an entry that this process
+// cannot use because another user owns it. The message names that user and the command to fix it.
 std::vector<std::string> owned_by_others(const std::vector<std::string>& directories);
 
 }  // namespace dogfs::tool

@@ -1,7 +1,7 @@
 #pragma once
-// `dogfs admin init`: founds a cluster, once, on one of the metadata servers that wait for it, and
-// returns when it works. The others join by themselves. A server that belongs to a cluster, or that
-// joins one already, refuses.
+// `dogfs admin init`: bootstraps a cluster, once, on one of the metadata servers that wait for it,
+// and returns when it works. The others join by themselves. A server that belongs to a cluster, or
+// that joins one already, refuses.
 
 namespace CLI {
 class App;

@@ -1,7 +1,6 @@
 #pragma once
 // ServerConfig: the server.json of one server, validated. Written by LocalCluster at every start,
-// or by a person. A value; what it says of metadata servers and of chunk servers comes out as the
-// options of the node.
+// or by a person. A value; it is converted to the options of a metadata node or a chunk node.
 
 #include <filesystem>
 #include <map>
@@ -18,7 +17,7 @@
 namespace dogfs::tool {
 
 struct ServerConfig {
-  NodeId id;  // of a metadata server
+  NodeId id;  // metadata servers only
   std::string name;
   ClusterId cluster;
   Address listen;
@@ -27,19 +26,19 @@ struct ServerConfig {
   std::optional<uint64_t> scrub_bytes_per_second;  // of each disk; 0: no scrub
   LogLevel log_level = LogLevel::kInfo;
   std::string audit_log;   // path; empty: there is none
-  std::string usage_file;  // gets what the server used, when it ends in order; may be empty
+  std::string usage_file;  // receives the server's resource usage on a clean exit; may be empty
   std::string zone;
   Address advertise;  // empty host: `listen`
   std::vector<nodes::MetadataPeer> metadata;
   std::vector<Address> seeds;        // further metadata servers, by address alone
-  std::map<Address, Address> moved;  // servers of a copied cluster: where they were, where they are
-  bool bootstraps = false;           // founds a cluster, unless it belongs to one or one knows it
-  ClusterId founds;                  // what it founds when it belongs to none; 0: any
+  std::map<Address, Address> moved;  // in a copied cluster: old server addresses to new addresses
+  bool bootstraps = false;  // creates a cluster, unless the server is part of or known to one
+  ClusterId founds;         // the id of the cluster to create; 0: any
   std::optional<nodes::Bootstrap> bootstrap;
   std::string founded_file;  // written when the bootstrap has been used for good; may be empty
-  std::string spent_file;    // removed at that moment; may be empty
+  std::string spent_file;    // removed once the bootstrap has been used; may be empty
   nodes::TrustOptions trust;
-  std::string recovery_file;  // that trust.foundation was read from
+  std::string recovery_file;  // the file that trust.foundation was read from
   MasterKeyPlace master_key;
   std::vector<std::string> warnings;  // about the configuration itself, for the server's log
   // The options that rows of ServerSettings set. The two functions below complete them.

@@ -30,11 +30,11 @@ class ServerSettings;
 
 // The flags that config_of() interprets. All other flags go straight into the ServerConfig.
 struct ServerFlags {
-  std::string config;  // instead of all others but the next
+  std::string config;  // the configuration file; replaces all flags but the log options
   std::string audit_log;
   std::string log_level;  // empty: as the file says, else "info"
   bool bootstrap = false;
-  std::string cluster_id;  // hexadecimal, with bootstrap; empty: drawn
+  std::string cluster_id;  // hexadecimal, with bootstrap; empty: random
   std::vector<std::string> join;
   TrustSettings trust;
   std::string admission_file;
@@ -54,7 +54,7 @@ Result<ServerConfig> config_of(ServerSettings& settings, bool metadata);
 Result<ClusterId> parse_cluster_id(const std::string& text);
 
 // Completes the configuration of a metadata server: the cluster's id comes from its directory, else
-// from its entrance. Waits as long as that takes.
+// from cluster discovery. Waits as long as that takes.
 Task<Result<void>> find_identity(Env& env, ServerConfig& config);
 
 }  // namespace dogfs::tool

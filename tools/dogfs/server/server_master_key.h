@@ -9,7 +9,7 @@ namespace dogfs::tool {
 
 struct ServerConfig;
 
-// kInvalid: the file lies in the data directory. A file that all users can read gets a warning.
+// kInvalid: the key file is in the data directory. A file that all users can read gets a warning.
 Result<void> settle_master_key(ServerConfig& config);
 
 nodes::MasterKeySource master_key_source(const MasterKeyPlace& place);

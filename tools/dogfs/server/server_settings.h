@@ -28,7 +28,7 @@ class ServerSettings {
 
   // This object must outlive the parsing of the command.
   void add_flags(CLI::App& command);
-  // Converts the times, sizes and rates that the parsed flags hold. kInvalid.
+  // Converts the times, sizes and rates that the parsed flags hold. Fails with kInvalid.
   Result<void> convert_flags();
   // Errors are kept by the file.
   void read_keys(const Settings& file);
@@ -40,7 +40,7 @@ class ServerSettings {
   std::vector<ServerSetting> rows_;
 };
 
-// The bounds that hold for flags and keys alike. kInvalid.
+// Checks the bounds that hold for flags and keys alike. Fails with kInvalid.
 Result<void> check_setting_bounds(const ServerConfig& config);
 
 }  // namespace dogfs::tool

@@ -15,13 +15,13 @@ struct ServerConfig;
 struct TrustSettings {
   std::string token;
   std::string token_file;
-  std::string recovery_file;  // of a metadata server
+  std::string recovery_file;  // metadata servers only
   bool secure = false;        // makes the recovery file
 };
 
-// Then the server also knows the addresses at which it joined.
+// Whether the server has its own key. If so, it also knows the addresses at which it joined.
 bool has_own_key(const std::string& data_directory);
-// From its file `trust`, also while the server runs. kNotFound, kDenied, kCorrupt.
+// Reads the server's file `trust`, even while the server runs. kNotFound, kDenied, kCorrupt.
 Result<trust::ServerCredentials> read_own_key(const std::string& data_directory);
 
 // Reads the files, and fills in `trust`, `founds` and the token's addresses. The data directory of

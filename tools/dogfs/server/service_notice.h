@@ -1,6 +1,6 @@
 #pragma once
-// What a service tells the manager that started it (systemd, Type=notify), as sd_notify(3) does:
-// one datagram to the socket that NOTIFY_SOCKET names. Without a manager nothing happens.
+// Notifies the service manager (systemd, Type=notify), as sd_notify(3) does: one datagram to the
+// socket that NOTIFY_SOCKET names. Without a manager nothing happens.
 
 #include <string_view>
 

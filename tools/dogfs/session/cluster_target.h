@@ -1,7 +1,7 @@
 #pragma once
-// Which cluster a command means, and who can be asked there. A cluster is named by addresses of its
-// metadata servers or, on this machine, by its directory; then an error can also tell which of its
-// servers do not run.
+// Which cluster a command means, and which servers to contact. A cluster is named by addresses of
+// its metadata servers or, on this machine, by its directory; then an error can also tell which of
+// its servers do not run.
 
 #include <filesystem>
 #include <map>
@@ -26,11 +26,11 @@ struct ClusterTarget {
   std::optional<LocalCluster> local;
 
   static ClusterTarget of(const LocalCluster& cluster);
-  // That of the user for this cluster, as find_profile() gives it.
+  // The user's profile for this cluster, as find_profile() gives it.
   Result<std::optional<Profile>> profile() const;
   nodes::ClientOptions client_options() const;
   std::map<Address, Address> moved() const;  // for run_with_client
-  // The same error, with what to do about it where that is known.
+  // Returns the error with advice added, where a remedy is known.
   Error explain(Error error) const;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
-// What commands share that ask the metadata leader about its groups: a GroupAdmin whose connections
-// last as long as the question.
+// Code shared by the commands that ask the metadata leader about its groups: a GroupAdmin whose
+// connections last as long as the request.
 
 #include <functional>
 
@@ -11,10 +11,10 @@ namespace dogfs::tool {
 
 using GroupAdminBody = std::function<Task<Result<void>>(nodes::GroupAdmin&)>;
 
-// With the trust of the Env.
+// Runs `body` with a GroupAdmin that uses the Env's credentials.
 Task<Result<void>> with_group_admin(Env& env, nodes::ClientOptions options, GroupAdminBody body);
 
-// For a number of groups that a person gave after `option`. kInvalid.
+// Validates the number of groups that the user gave for `option`. Fails with kInvalid.
 Result<void> check_group_count(std::string_view option, uint64_t groups);
 
 }  // namespace dogfs::tool

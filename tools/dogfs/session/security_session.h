@@ -1,6 +1,6 @@
 #pragma once
-// What commands share that ask a cluster about its security: a SecurityAdmin whose connections
-// last as long as the question, and keeping the profile that comes of it.
+// Code shared by the commands that ask a cluster about its security: a SecurityAdmin whose
+// connections last as long as the request, and saving the resulting profile.
 
 #include <functional>
 
@@ -11,7 +11,7 @@ namespace dogfs::tool {
 
 using SecurityBody = std::function<Task<Result<void>>(Env&, nodes::SecurityAdmin&)>;
 
-// With the trust of the Env.
+// Runs `body` with a SecurityAdmin that uses the Env's credentials.
 Task<Result<void>> with_security_admin(Env& env, nodes::ClientOptions options, SecurityBody body);
 // Blocks. kUnavailable also when a signal ended it.
 Result<void> ask_security(const ClusterTarget& target, std::shared_ptr<trust::Trust> trust,
@@ -19,10 +19,10 @@ Result<void> ask_security(const ClusterTarget& target, std::shared_ptr<trust::Tr
 Result<nodes::SecurityReport> security_report(const ClusterTarget& target,
                                               std::shared_ptr<trust::Trust> trust);
 
-// A new cluster needs a moment until it has a leader, and that its authority.
+// Waits until a new cluster has elected a leader, and the leader has its certificate authority.
 Task<Result<trust::State>> wait_for_authority(Env& env, nodes::SecurityAdmin& admin);
 
-// For the one call that hands a cluster its secrets.
+// A Trust that accepts any server, for the one call that hands a cluster its secrets.
 std::shared_ptr<trust::Trust> first_contact();
 
 // Writes the profile as the user's login for its cluster, and returns the path.

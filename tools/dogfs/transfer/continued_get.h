@@ -1,6 +1,6 @@
 #pragma once
-// get_further: fetches a file so that one that was cut off goes on the next time, behind what is
-// surely on the disk of it (local_file.h).
+// get_further: a resumable download. After an interruption, the next run continues after the bytes
+// that are known to be durable (local_file.h).
 
 #include <string>
 
@@ -18,12 +18,12 @@ class LocalSink;
 class Output;
 class Throttle;
 
-// `local` as LocalSink::open_to_continue has it. kUnavailable: the file was changed meanwhile;
-// kCorrupt: more of it was there than it has. Errors of a get.
+// `local` is as for LocalSink::open_to_continue(). kUnavailable: the file was changed meanwhile.
+// kCorrupt: the partial download is longer than the file. Also the errors of a get.
 Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, std::string path,
                                std::string local, Throttle& throttle);
 
-// The answer of every get of one file.
+// Prints the result of a single-file get.
 void show_got(Output& output, const std::string& path, const LocalSink& sink,
               const nodes::GetResult& read);
 

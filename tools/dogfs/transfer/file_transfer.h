@@ -16,14 +16,14 @@ inline constexpr uint16_t kModeAsNew = 0644;
 
 class LocalSource;
 
-// What the file at a path that is put to was, and the new one is to be.
+// How a put treats the attributes of the file that it replaces.
 enum class Before {
   kKept,      // owner, group, mode and labels stay
-  kReplaced,  // nothing of it stays
-  kNothing,   // there is none: nobody is asked
+  kReplaced,  // no attribute of the old file stays
+  kNothing,   // no old file exists, so no stat is needed
 };
 
-// What stays of a file that gets other bytes.
+// The attributes that a file keeps when its content is replaced.
 metadata::InodeAttributes kept_attributes(metadata::InodeAttributes old);
 
 // Options with the attributes and the time that a file at `path` is to have. Errors of a stat, but

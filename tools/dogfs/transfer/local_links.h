@@ -14,7 +14,7 @@
 namespace dogfs::tool {
 
 bool is_local_link(const std::string& path);
-// The entry has no path.
+// The returned entry has an empty path.
 Result<TreeEntry> read_local_link(const std::string& path);
 // Replaces a file or a link in one step. The name outlasts a power cut after sync_directory().
 Result<void> make_local_link(const std::string& path, const std::string& target,
@@ -25,7 +25,7 @@ Result<void> make_local_link(const std::string& path, const std::string& target,
 class FetchedLinks {
  public:
   void add(const std::string& path);
-  // kExists: the path names such a link.
+  // Fails with kExists if the path names a link that this command has fetched.
   Result<void> check_not_among(const std::string& path) const;
 
  private:

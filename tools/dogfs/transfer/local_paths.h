@@ -1,6 +1,6 @@
 #pragma once
-// Local paths as people type them, and what they are. Each function looks at the file system once;
-// what it says may be over a moment later.
+// Expands and checks local paths from the command line. Each function looks at the file system
+// once; its result may be outdated a moment later.
 
 #include <cstdint>
 #include <string>
@@ -10,15 +10,14 @@
 
 namespace dogfs::tool {
 
-// What each stands for: itself, or, when nothing has that name and it is a pattern that no shell
-// has expanded, all that match it. "-" is itself. kNotFound: nothing matches;
-// kInvalid: an empty one.
+// Expands each argument: to itself, or to its matches if it is an unexpanded pattern and no file
+// has that name. "-" stays as it is. kNotFound: nothing matches; kInvalid: an argument is empty.
 Result<std::vector<std::string>> expand_local_paths(const std::vector<std::string>& typed);
 
-// kInvalid: it is empty, or names a place in the cluster or on another machine.
+// Fails with kInvalid if the path is empty, or names a place in the cluster or on another machine.
 Result<void> check_local_path(const std::string& path);
 
-// Behind a link, too.
+// Follows symbolic links.
 bool is_local_directory(const std::string& path);
 
 // kUnsupported: a pipe, socket or device is there. Among several files, none of these is opened: it

@@ -1,6 +1,6 @@
 #pragma once
-// What lies below a local directory, and the making and removing of local directories: all that a
-// copy of a tree does here beside the files. Off the event loop where it may take long.
+// Walks, creates and removes local directories: the local work of a tree copy, apart from the
+// files. Calls that may take long run off the event loop.
 
 #include <string>
 #include <vector>
@@ -18,7 +18,7 @@ namespace dogfs::tool {
 
 // A link to a directory or to nothing, a pipe, a socket or a device: no tree is copied with these.
 struct SpecialEntry {
-  std::string path;  // below the directory
+  std::string path;  // relative to the walked directory
   Error reason;
   bool links_to_directory = false;
 };
@@ -36,20 +36,20 @@ struct WalkedTree {
 Task<Result<WalkedTree>> walk_local_tree(Env& env, std::string directory, Selection selection,
                                          Symlinks links);
 
-// Also those above, whose names are on the disk then. False: it was there. Others get no more
-// than `mode` allows; its owner may do all, until finish_local_directories().
+// Durably creates the directory and its parents. Returns false if it existed. Other users get no
+// more than `mode` allows; the owner has all rights until finish_local_directories().
 Result<bool> make_local_directory(const std::string& path, std::optional<uint16_t> mode = {});
 
-// Gives directories what they carry, the lower ones first, and then brings their names to the disk:
-// until then their files may still be coming. The path of `top` itself is "".
+// Sets the directories' attributes, deepest first, and then syncs them. Call it after all their
+// files have been written. The path of `top` itself is "".
 Task<Result<void>> finish_local_directories(Env& env, std::string top, Tree directories);
 
-// Nine bits. Of a file that is another's it stays as it is.
+// Sets the nine permission bits. Leaves another user's file unchanged.
 Result<void> set_local_mode(const std::string& path, uint16_t mode);
 
-// A file, or a directory with all that is in it.
+// Removes a file, or a directory with its whole tree.
 Task<Result<void>> remove_local(Env& env, std::string path);
-// Likewise, and `from`, which is in the same directory, gets its name. It stays when that fails.
+// Replaces the file or tree at `path` with its sibling `from`. On failure the old entry stays.
 Task<Result<void>> replace_local(Env& env, std::string from, std::string path);
 
 }  // namespace dogfs::tool

@@ -23,19 +23,19 @@ struct FilterRule {
 
 class PathFilter {
  public:
-  // Takes everything.
+  // A filter that accepts everything.
   PathFilter() = default;
-  // In the order of the command line. kInvalid: a pattern that can match nothing.
+  // `rules` are in command-line order. kInvalid: a pattern that can match nothing.
   static Result<PathFilter> parse(std::span<const FilterRule> rules);
 
   bool empty() const { return rules_.empty(); }
-  // Rules of both kinds, and no '*': some users expect unmatched files to be taken, others do not.
+  // True with both kinds of rules and no '*', where users disagree on the fate of unmatched files.
   bool leaves_rest_open() const;
 
   // For a directory that is one of several sources: patterns may also begin with its name.
   PathFilter for_source(std::string name) const;
 
-  // The directories above `path` were entered.
+  // Whether the filter accepts this entry, given that the directories above it were entered.
   bool takes(std::string_view path, bool directory) const;
   // Whether anything in the directory may be taken.
   bool enters(std::string_view directory) const;

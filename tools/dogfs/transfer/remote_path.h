@@ -25,7 +25,7 @@ using procedures::kTrashPath;
 using procedures::parent_path;
 using procedures::path_below;
 
-// The path as the cluster knows it: "/", or "/name/name". kInvalid, kTooLarge: why it can be none.
+// Normalises a typed path to "/" or "/name/name". Fails with kInvalid or kTooLarge.
 Result<std::string> remote_path(std::string_view typed);
 // For a path that the command may create. Also kInvalid: it looks like HOST:PATH.
 Result<std::string> created_remote_path(std::string_view typed);
@@ -34,21 +34,21 @@ Result<std::string> created_remote_path(std::string_view typed);
 // as a local one, for it begins with "." as a name, or lacks the dogfs: that another has.
 Result<void> check_all_remote(std::span<const std::string> typed);
 
-// A directory is meant, and nothing else: there is a slash at the end.
+// Whether the typed path ends with a slash, and so must name a directory.
 bool names_directory(std::string_view typed);
-// Its last name is ".".
+// Whether the last component of the typed path is ".".
 bool ends_with_dot(std::string_view typed);
 
-// Where something called `from` goes when `typed` names the place: below it when that names a
-// directory.
+// The destination path for the source `from`: `typed` itself, or a path below `typed` if that names
+// a directory.
 Result<std::string> remote_destination(std::string_view typed, std::string_view from);
 
 bool is_pattern(std::string_view text);
-// A whole name; also one that begins with a dot.
+// Whether the pattern matches the whole name, even a name that begins with a dot.
 bool matches_pattern(std::string_view pattern, std::string_view name);
-// The same for each name of two paths from remote_path().
+// Applies matches_pattern() to each component of two paths from remote_path().
 bool matches_path(std::string_view pattern, std::string_view path);
-// Something below the directory could match.
+// Whether anything below the directory could match.
 bool may_match_below(std::string_view pattern, std::string_view directory);
 
 // Finds the paths that a pattern stands for, sorted. Its owner looks where next() says and tells
@@ -62,18 +62,18 @@ class PathExpansion {
  public:
   struct Look {
     std::string path;
-    bool lists = false;  // all its entries count; else only whether it is there
+    bool lists = false;  // true: list the directory; false: only check that the path exists
     size_t depth = 0;    // for found()
   };
 
   // `pattern` comes from remote_path().
   explicit PathExpansion(std::string_view pattern);
 
-  // Nothing: all was looked at.
+  // Returns the next path to examine, or nothing when the expansion is complete.
   std::optional<Look> next();
-  // An entry of look.path, by name.
+  // Reports an entry of the directory look.path.
   void found_entry(const Look& look, std::string_view name, bool is_directory);
-  // look.path itself, which was not to be listed.
+  // Reports that look.path exists, for a Look without `lists`.
   void found(const Look& look) { paths_.push_back(look.path); }
 
   std::vector<std::string> take_paths() { return std::move(paths_); }
@@ -81,7 +81,7 @@ class PathExpansion {
  private:
   struct Place {
     std::string path;
-    size_t depth = 0;  // names_[depth] is looked for below it
+    size_t depth = 0;  // names_[depth] is looked for below `path`
   };
 
   std::vector<std::string> names_;

@@ -1,6 +1,6 @@
 #pragma once
-// What lies below a directory of the cluster, by many listings at once. The tree was never there as
-// a whole when others change it meanwhile.
+// Walks a directory tree of the cluster with many concurrent listings. The result is not a
+// consistent snapshot if other clients change the tree meanwhile.
 
 #include <optional>
 #include <string>
@@ -19,10 +19,10 @@ class Client;
 
 namespace dogfs::tool {
 
-// The parts that transfers have left.
+// Whether a walk lists the hidden partial files that interrupted transfers have left.
 enum class Hidden { kSkipped, kListed };
 
-// Each directory as it was when it was listed. Errors of a listing; what is removed meanwhile is
+// Each directory as it was when it was listed. Errors of a listing; entries removed meanwhile are
 // left out. A directory that the selection does not enter is in the tree, without its contents.
 // Without a selection every directory is entered, the cluster's bookkeeping included.
 Task<Result<Tree>> walk_remote_tree(Env& env, nodes::Client& client, std::string directory,

@@ -1,6 +1,6 @@
 #pragma once
-// Names that the cluster and its gateway give to files, and no user. A path that is typed out
-// reaches them; patterns, and walks that copy or remove, leave them out. Pure.
+// File names that are reserved for the cluster and its gateway. A path that is typed out reaches
+// them; patterns, and walks that copy or remove, leave them out. Pure.
 
 #include <string_view>
 

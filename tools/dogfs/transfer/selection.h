@@ -1,7 +1,7 @@
 #pragma once
 // Selection: the entries of a tree that a command may copy or remove, by the user's filter and by
-// the cluster's reserved names. The same value judges a local tree and its twin in the cluster.
-// Pure.
+// the cluster's reserved names. The same value filters a local tree and its counterpart in the
+// cluster. Pure.
 
 #include <set>
 #include <string>
@@ -25,7 +25,7 @@ class Selection {
   // Whether a walk lists this directory.
   bool enters(std::string_view directory) const;
 
-  // Of a walked tree: the entries that are taken, and the directories above them.
+  // Reduces a walked tree to the selected entries and the directories above them.
   Tree to_copy(Tree tree) const;
 
   // Sets TreeEntry::kept for entries that are reserved, not taken, or at or below a path of

@@ -1,9 +1,9 @@
 #pragma once
-// plan_sync: what makes one tree like another. Pure: two trees in, lists of what is to be done out.
-// Files are the same when size and modification time are; `compare_bytes` leaves that to whoever
-// can read them. What is only in the second tree stays, unless `remove` says otherwise.
-// Entries of the second tree that are marked as kept stay in any case. Symbolic links are the same
-// when their targets are.
+// plan_sync: computes the steps that make the second of two trees equal to the first. Pure. Files
+// are the same when size and modification time are; `compare_bytes` leaves that to the caller.
+// Entries that only the second tree has stay, unless `remove` says otherwise. Entries of the second
+// tree that are marked as kept stay in any case. Symbolic links are the same when their targets
+// are.
 
 #include <cstddef>
 
@@ -16,17 +16,17 @@ struct SyncRules {
   bool remove = false;
 };
 
-// To be done in this order.
+// The steps of a sync, to be performed in the order of these members.
 struct SyncPlan {
-  Tree directories;  // to be made, the upper ones first
+  Tree directories;  // to be created, parents first
   Tree files;        // to be copied
-  Tree compared;     // to be copied if their bytes differ; they are as long
-  Tree in_the_way;   // a file where a directory is to come, or the other way round: to be removed
-  Tree instead;      // for each of these, in that order, what is to come, with all that is in it
+  Tree compared;     // files of equal size, to be copied if their bytes differ
+  Tree in_the_way;   // to be removed: files that become directories, and vice versa
+  Tree instead;      // the replacement of each entry of `in_the_way`, in order, with its subtree
   Tree extra;        // to be removed, each with all that is in it
-  Tree modes;        // of what is on both sides: to be set, whether its bytes are copied or not
-  Tree blocked;      // as in_the_way, when that may not be removed: neither it nor what is below
-  size_t same = 0;   // files
+  Tree modes;        // entries on both sides whose mode is to be set, whether copied or not
+  Tree blocked;      // type conflicts whose target may not be removed; skipped with their subtrees
+  size_t same = 0;   // the number of unchanged files
   bool operator==(const SyncPlan&) const = default;
 };
 
@@ -35,7 +35,7 @@ SyncPlan plan_sync(const Tree& from, const Tree& to, const SyncRules& rules);
 // The files that the plan removes from `to`, at any depth. An empty directory counts as a file.
 size_t count_removals(const SyncPlan& plan, const Tree& to);
 
-// The same, or one of them as a file system keeps it that counts in larger steps.
+// Whether two times are equal, or differ only by a file system's coarser resolution.
 bool is_same_time(WallTime a, WallTime b);
 
 }  // namespace dogfs::tool

@@ -16,8 +16,8 @@ class Env;
 
 namespace dogfs::tool {
 
-// "10M" or "1.5MiB/s" as bytes a second. A number alone counts KiB, as in rsync and rclone. "0" and
-// "off" give 0, which means no limit. kInvalid.
+// Parses "10M" or "1.5MiB/s" as bytes a second. A number alone counts KiB, as in rsync and rclone.
+// "0" and "off" give 0, which means no limit. kInvalid.
 Result<uint64_t> parse_rate(std::string_view text);
 
 class Throttle {
@@ -25,9 +25,9 @@ class Throttle {
   // 0: no limit.
   Throttle(Env& env, uint64_t bytes_per_second);
 
-  // So many bytes at a time keep the flow even.
+  // The transfer size per step that keeps the flow even.
   size_t step_bytes() const;
-  // Returns when these bytes, and all that passed before, have had their time.
+  // Waits until these bytes, and all earlier bytes, fit within the rate limit.
   Task<> pass(size_t bytes);
 
  private:

@@ -1,7 +1,7 @@
 #pragma once
-// Transfers: many files between this machine and the cluster, beside each other over one client,
-// with one line of progress. An error ends its own file alone; all are told and counted. Made for
-// one command; one thread.
+// Transfers: copies many files between this machine and the cluster, concurrently over one client,
+// with one line of progress. An error ends its own file alone; all errors are reported and counted.
+// Made for one command; one thread.
 
 #include <memory>
 #include <string>
@@ -28,9 +28,9 @@ class LocalSink;
 struct FileCopy {
   std::string local;
   std::string path;              // in the cluster
-  uint64_t bytes = 0;            // as it was seen last
+  uint64_t bytes = 0;            // the file's size when it was last listed
   CarriedAttributes attributes;  // of the file in the cluster, for a get
-  bool in_tree = false;          // nobody named `local` itself: a link there is not written through
+  bool in_tree = false;          // found by a walk, so a link at `local` is not written through
   std::string target = {};  // not empty: a symbolic link is copied, with the time of `attributes`
 };
 
@@ -38,22 +38,22 @@ struct TransferTotals {
   uint64_t files = 0;
   uint64_t bytes = 0;
   uint64_t failed = 0;    // files and directories
-  uint64_t left_out = 0;  // of the failed: entries that no run can copy
+  uint64_t left_out = 0;  // the part of `failed` that no run can copy
   uint64_t not_tried = 0;
 };
 
 struct TransferOptions {
-  size_t sources = 1;  // how many things the command copies; the files of one never meet each other
+  size_t sources = 1;  // the command's source count; files of one source never collide
   bool verbose = false;
   uint64_t bytes_per_second = 0;  // 0: no limit
   Symlinks links = Symlinks::kNotKept;
 };
 
-// Where the files of one command went, and what came there. Of two that would go to one place only
-// the first does, as with cp and mv; directories may be joined.
+// The destinations that one command has written, with their sources. If two sources have the same
+// destination, only the first is copied, as with cp and mv. Directories may be merged.
 class TakenPlaces {
  public:
-  // kExists: another thing went there.
+  // Fails with kExists if another source was already copied to `to`.
   Result<void> check(const std::string& to, const std::string& from) const;
   void add(std::string to, std::string from) { taken_.emplace(std::move(to), std::move(from)); }
 
@@ -67,7 +67,7 @@ class Transfers {
   ~Transfers();
 
   Task<> put(std::vector<FileCopy> files, Before before, nodes::PutOptions options);
-  // Each is on the disk, with its name, when this returns. Links are made after all files.
+  // On return, each fetched file and its name are durable. Links are made after all files.
   Task<> get(std::vector<FileCopy> files);
 
   const Context& context() const { return context_; }
@@ -77,12 +77,12 @@ class Transfers {
   const FetchedLinks& fetched_links() const { return fetched_links_; }
   // Whether a file of this type at a path of the cluster can be fetched. If not, it is left out.
   bool fetches(const std::string& path, metadata::FileType type);
-  // Something else that went wrong with a file or directory.
+  // Reports and counts an error of a file or directory that occurred outside a transfer.
   void failed(const Error& error);
-  // The same for an entry of a kind that is never copied, such as a link to a directory.
+  // Like failed(), for an entry of a kind that is never copied, such as a link to a directory.
   void left_out(const Error& reason);
   const TransferTotals& totals() const { return totals_; }
-  // "stored 10000 files, 39.1 MiB", and how many errors there were, if any.
+  // Prints "stored 10000 files, 39.1 MiB", and how many errors there were, if any.
   void tell(std::string_view verb);
 
  private:
@@ -98,7 +98,7 @@ class Transfers {
   void begin(const std::vector<FileCopy>& files);
   bool may_go(const std::string& to, const std::string& from);
 
-  // What has come and is not on the disk yet.
+  // A file that has been downloaded, but is not durable yet.
   struct Arrived {
     FileCopy file;
     std::unique_ptr<LocalSink> sink;
@@ -107,13 +107,13 @@ class Transfers {
   const Context context_;
   const TransferOptions options_;
   Throttle throttle_;
-  TakenPlaces places_;  // of several sources
+  TakenPlaces places_;  // used only with several sources
   FetchedLinks fetched_links_;
   Budget memory_;
   std::unique_ptr<Progress> progress_;
   WritableDirectories writable_;  // outlives arrived_, whose temporary files are removed there
   std::vector<Arrived> arrived_;
-  bool landing_ = false;  // some that had arrived
+  bool landing_ = false;  // downloaded files are being synced and committed
   Event landed_;
   TransferTotals totals_;
   size_t refused_in_a_row_ = 0;

@@ -1,6 +1,6 @@
 #pragma once
-// Tree: what lies below a directory, here or in the cluster, in one form for both, so that one can
-// be copied to the other and compared with it. Plain values.
+// Tree: the entries below a local or a cluster directory, in one form for both, so that trees can
+// be copied and compared. Plain values.
 
 #include <algorithm>
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace dogfs::tool {
 
-// What goes along with the bytes of a file; absent: not known.
+// The attributes that are copied with a file's bytes; absent if unknown.
 struct CarriedAttributes {
   std::optional<uint16_t> mode;  // 12 bits
   std::optional<WallTime> modified;
@@ -28,24 +28,24 @@ struct CarriedAttributes {
 enum class Symlinks { kNotKept, kKept };
 
 struct TreeEntry {
-  std::string path;  // below the directory, as in "a/b"
+  std::string path;  // relative to the tree's top, as in "a/b"
   bool directory = false;
-  uint64_t bytes = 0;  // of a file
+  uint64_t bytes = 0;  // the size of a file
   CarriedAttributes attributes;
-  bool kept = false;  // it must not be removed, or it holds such an entry
+  bool kept = false;  // the entry, or an entry below it, must not be removed
   metadata::FileType type = metadata::FileType::kRegular;
-  std::string target = {};  // of a symbolic link
+  std::string target = {};  // the target of a symbolic link
   bool operator==(const TreeEntry&) const = default;
 };
 
-// A directory comes before what is in it, and nothing else comes in between.
+// Depth-first order: a directory is followed directly by its whole subtree.
 inline bool in_tree_order(std::string_view a, std::string_view b) {
   return std::ranges::lexicographical_compare(
       a, b, {}, [](char c) { return c == '/' ? 0 : 1 + static_cast<unsigned char>(c); },
       [](char c) { return c == '/' ? 0 : 1 + static_cast<unsigned char>(c); });
 }
 
-using Tree = std::vector<TreeEntry>;  // in that order
+using Tree = std::vector<TreeEntry>;  // sorted by in_tree_order()
 
 inline void sort_tree(Tree& tree) { std::ranges::sort(tree, in_tree_order, &TreeEntry::path); }
 

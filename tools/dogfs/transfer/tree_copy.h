@@ -1,5 +1,5 @@
 #pragma once
-// Copies of whole directories, both ways. An error of a single file or directory is told and
+// Copies of whole directories, both ways. An error of a single file or directory is reported and
 // counted by Transfers, and ends nothing else.
 
 #include <string>
@@ -16,11 +16,11 @@
 namespace dogfs::tool {
 
 // Copies the entries that the filter takes from below a local directory to below `path`, which is
-// made if need be. Files that are there stay, or are replaced by files of the same name. kNotFound,
-// kDenied: the local directory; errors of making the other.
+// made if need be. Existing files stay, or are replaced by files of the same name. kNotFound,
+// kDenied: the local directory; errors of creating `path`.
 Task<Result<void>> put_tree(Transfers& transfers, std::string local, std::string path,
                             PathFilter filter, Before before, nodes::PutOptions options);
-// Likewise in the other direction.
+// Like put_tree(), but from the cluster to this machine.
 Task<Result<void>> get_tree(Transfers& transfers, std::string path, std::string local,
                             PathFilter filter);
 
@@ -31,12 +31,12 @@ Tree storable_entries(Transfers& transfers, const std::string& local, const Walk
 // The selected entries of a tree of the cluster that can be fetched. The others are reported.
 Tree fetchable_entries(Transfers& transfers, Tree tree, const Selection& selection);
 
-// The parts of these, for whoever has the trees. `top` is what the directory at `path` gets if it
-// is made; `directories` has the upper ones first. True: the directory at `path` was made just now,
-// so that nothing was below it.
+// A step of put_tree(), for callers that have walked the trees. `top` has the attributes for `path`
+// if it is created; `directories` lists parents first. Returns true if `path` was just created, and
+// so was empty.
 Task<Result<bool>> make_remote_directories(Transfers& transfers, std::string path,
                                            CarriedAttributes top, Tree directories);
-// Those that were made; finish_local_directories() is to follow when their files are there.
+// Returns the created directories. Call finish_local_directories() once their files are written.
 Task<Result<Tree>> make_local_directories(Transfers& transfers, std::string local,
                                           CarriedAttributes top, Tree directories);
 Tree directories_of(const Tree& tree);
@@ -44,7 +44,7 @@ Tree directories_of(const Tree& tree);
 std::vector<FileCopy> copies_of(const Tree& tree, const std::string& local,
                                 const std::string& path);
 
-// What a copy of that directory of the cluster gets; nothing from the root, which nobody has made.
+// The attributes for a copy of this cluster directory; none for the root, which no user created.
 Task<Result<CarriedAttributes>> top_attributes(nodes::Client& client, std::string path);
 
 std::string below_local(const std::string& directory, const std::string& path);

@@ -12,7 +12,7 @@ class Output;
 
 void add_container_commands(CLI::App& app, Output& output);
 
-// Its subcommands.
+// These functions add the subcommands of `dogfs container`.
 void add_admit_command(CLI::App& container, Output& output);
 void add_probe_command(CLI::App& container, Output& output);
 void add_roll_command(CLI::App& container, Output& output);

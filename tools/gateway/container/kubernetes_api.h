@@ -23,7 +23,7 @@ Task<Result<nlohmann::json>> ask_kubernetes(Env& env, KubernetesCall call);
 
 // The value at a pointer such as "/metadata/name"; null if there is none.
 const nlohmann::json& json_at(const nlohmann::json& object, const std::string& pointer);
-// Empty unless that value is a string.
+// The string at a JSON pointer; empty if the value is missing or is not a string.
 std::string text_at(const nlohmann::json& object, const std::string& pointer);
 
 }  // namespace dogfs::tool

@@ -15,9 +15,9 @@ struct RecoveryStore {
   std::string file;
   std::string secret;  // used if `file` is empty
 
-  // For messages.
+  // The store's name, for messages.
   std::string name() const { return file.empty() ? "the Secret " + secret : file; }
-  // Nothing only if the store surely holds no file.
+  // Returns nothing only if the store surely holds no file.
   Task<Result<std::optional<std::string>>> read(Env& env) const;
   Task<Result<void>> write(Env& env, std::string text) const;
 };

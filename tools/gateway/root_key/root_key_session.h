@@ -1,6 +1,6 @@
 #pragma once
-// What commands share that use a root key: finding its file, checking it against the cluster, and
-// reaching the cluster with it.
+// Code shared by the commands that use a root key: finding its file, checking it against the
+// cluster, and reaching the cluster with it.
 
 #include <filesystem>
 #include <functional>
@@ -20,7 +20,7 @@ inline RootKey::Pair key_in(const Profile& profile) {
   return {profile.credentials.access_key, profile.credentials.secret};
 }
 
-// All of it outlives the body's task.
+// All referenced objects outlive the body's task.
 struct RootKeySession {
   Env& env;
   nodes::Client& client;
@@ -28,10 +28,10 @@ struct RootKeySession {
   nodes::RootKeyChange& change;
 };
 using RootKeyBody = std::function<Task<Result<void>>(RootKeySession)>;
-// With the trust of the Env.
+// Runs `body` with a session that uses the Env's credentials.
 Task<Result<void>> with_root_keys(Env& env, nodes::Client& client, nodes::ClientOptions options,
                                   RootKeyBody body);
-// These two block.
+// Both functions block until the cluster has answered.
 Result<void> ask_root_keys(const ClusterTarget& target, std::shared_ptr<trust::Trust> trust,
                            const RootKeyBody& body);
 Result<nodes::RootKeyReport> root_key_report(const ClusterTarget& target,
@@ -41,20 +41,20 @@ struct FoundRootKey {
   RootKey root;
   std::string source;  // for messages
 };
-// From `file`; else from the profile, if that holds a root key; else from the usual file. No key is
-// made. kNotFound, and the errors of read_root_key.
+// Reads the root key from `file`; else from the profile, if that holds a root key; else from the
+// usual file. No key is made. kNotFound, and the errors of read_root_key.
 Result<FoundRootKey> find_root_key(const std::string& file, const ClusterTarget& target,
                                    const nodes::RootKeyReport& report);
 // kDenied, naming the source, when the key is not the cluster's.
 Task<Result<void>> check_found_key(RootKeySession session, FoundRootKey found);
-// The same for `dogfs admin security allow`, with the user's profile if there is one. Blocks.
+// Checks the key for `dogfs admin security allow`, using the user's profile if any. Blocks.
 Result<void> check_root_key(const ClusterTarget& target, const RootKey& root,
                             const std::string& file);
 
 // Asks with the user's profile, or else with the first of `keys` that the cluster takes. Blocks.
 Result<nodes::RootKeyReport> first_report(const ClusterTarget& target,
                                           const std::vector<RootKey>& keys);
-// Nothing for an open cluster.
+// Returns nothing for an open cluster.
 std::optional<Profile> root_profile(const ClusterTarget& target, const nodes::RootKeyReport& report,
                                     const RootKey::Pair& key);
 

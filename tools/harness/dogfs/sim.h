@@ -30,15 +30,15 @@ struct Fault {
     kKill,          // kill -9
     kPowerLoss,     // unsynced bytes are lost or torn, too
     kPause,         // SIGSTOP
-    kCutOff,        // from all others
-    kHearsNothing,  // what it sends still arrives
+    kCutOff,        // partitioned from all other machines
+    kHearsNothing,  // the victim receives nothing, but its own messages arrive
     kIsNotHeard,
-    kSlowLinks,   // by 300 ms
-    kSlowDisk,    // 50 times
+    kSlowLinks,   // adds 300 ms
+    kSlowDisk,    // 50 times slower
     kHungDisk,    // nothing completes
     kDiskErrors,  // a tenth of the writes and syncs fail
     kDiskFull,
-    kLostDisk,  // the server returns with an empty one
+    kLostDisk,  // the server returns with an empty disk
   };
   Kind kind = kKill;
   // "meta-1", "chunk-3", "client-2", or a role that is looked up when the fault comes:
@@ -46,8 +46,8 @@ struct Fault {
   // servers, and "gateway:any" behind an endpoint. A client suffers only faults of the network; see
   // ProgramFault for the others.
   std::string victim;
-  std::chrono::milliseconds after{0};  // from its injection until it comes
-  std::chrono::milliseconds lasts{0};  // 0: for good
+  std::chrono::milliseconds after{0};  // the delay from inject() to the fault's start
+  std::chrono::milliseconds lasts{0};  // 0: permanent
 };
 
 // "metadata:leader is killed after 200 ms, for 1500 ms".
@@ -59,13 +59,13 @@ struct ProgramFault {
     // A change is made, and its reply never comes: the call ends with Code::kUnknown, and an
     // endpoint closes the connection. The two losses count only the calls that change something.
     kLostReply,
-    kLostRequest,  // the same, but the change is not made
+    kLostRequest,  // like kLostReply, but the change is not made
     kKill,         // this call and all later ones throw Killed; an endpoint drops the requests
     kPause,        // the call waits for `lasts`, while other programs go on
   };
   Kind kind = kLostReply;
   std::string victim = "client:any";  // "client-2", or whichever program makes the call
-  uint32_t after_calls = 0;           // so many calls pass first
+  uint32_t after_calls = 0;           // the number of calls before the fault strikes
   std::chrono::milliseconds lasts{0};
 };
 
@@ -87,7 +87,7 @@ class SimulatedCluster {
 
   // A real port on loopback that serves S3 and REST from this cluster.
   struct Endpoint {
-    std::string name;  // of the program's machine, as a victim: "client-2"
+    std::string name;  // the program's machine, for Fault::victim: "client-2"
     std::string url;
     std::string access_key;
     std::string secret_key;
@@ -102,9 +102,9 @@ class SimulatedCluster {
   SimulatedCluster(const SimulatedCluster&) = delete;
   SimulatedCluster& operator=(const SimulatedCluster&) = delete;
 
-  // On a machine of its own: "client-1", "client-2". It lives as long as the cluster.
+  // Adds a client on a new machine ("client-1", "client-2"). It lives as long as the cluster.
   BlockingClient& add_client();
-  // Simulated time passes while its requests wait, and by a step of 100 ms before each.
+  // Adds an S3 endpoint. Simulated time passes while requests wait, and by 100 ms before each.
   Endpoint add_endpoint();
   // Optional, before each request to an endpoint: throws Killed, waits out a pause, and lets the
   // other programs of run_together() take their turn.
@@ -121,14 +121,14 @@ class SimulatedCluster {
   // never will, and the clients of killed programs work again.
   void heal();
   // Runs a program. False: a fault has killed it; disregard whatever it did from then on. Its
-  // client works again, for the next life of the program.
+  // client works again, for the next run of the program.
   bool run(const std::function<void()>& program);
   // Runs the programs side by side. They take turns at calls of clients and at sleep(), as
   // simulated time orders them; never two at once. Rethrows the first exception when all have
   // ended. A killed program ends quietly, and its client works again afterwards.
   void run_together(const std::vector<std::function<void()>>& programs);
 
-  // What the oracles of Raft have seen go wrong inside DogFS. It should stay empty.
+  // The violations of Raft's invariants seen inside DogFS. The list should stay empty.
   std::vector<std::string> broken_promises() const;
   // Writes the run so far as `dogfs sim view` does: .html, .svg or .json. Needs Options::record.
   void draw(const std::string& file);

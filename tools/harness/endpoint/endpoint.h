@@ -29,8 +29,9 @@ struct FinishedRequest {
 
 struct EndpointOptions {
   uint16_t port = 0;  // 0: a free port
-  // Passes before a request that finds no other under way. After a request that has failed it is
-  // eight times as long as before, up to 64 times, as the pauses between a program's retries grow.
+  // The simulated time that passes before a request if no other is in flight. After a request that
+  // has failed it is eight times as long as before, up to 64 times, as the pauses between a
+  // program's retries grow.
   Duration step = 100ms;
   bool real_time = false;             // a reply takes as long as it took in the simulator
   uint32_t lost_replies_percent = 0;  // of the requests that change something
@@ -45,8 +46,8 @@ struct EndpointOptions {
 
 struct EndpointTotals {
   uint64_t requests = 0;
-  uint64_t server_errors = 0;  // with a status from 500 up
-  uint64_t slow = 0;           // took a second or more
+  uint64_t server_errors = 0;  // responses with a status of 500 or more
+  uint64_t slow = 0;           // requests that took a second or more
   uint64_t lost_replies = 0;   // the gateway had sent the whole reply
   uint64_t broken = 0;         // other requests without a whole reply
   uint64_t hash = 0;           // of each request's method, status and simulated times
@@ -85,7 +86,7 @@ class Endpoint {
   const EndpointOptions options_;
   SimulatedCluster::Endpoint access_;
 
-  // Under the stage's lock. Only the pump touches the requests under way.
+  // Under the stage's lock. Only the pump touches the requests in flight.
   Host* host_ = nullptr;
   Address gateway_;
   Random random_;
@@ -96,7 +97,7 @@ class Endpoint {
   EndpointTotals totals_;
   Digest digest_;
 
-  std::mutex mutex_;  // of the following three
+  std::mutex mutex_;  // guards the next three members
   std::vector<std::shared_ptr<Exchange>> arrived_;
   std::vector<std::shared_ptr<Exchange>> answered_;
   bool stopping_ = false;

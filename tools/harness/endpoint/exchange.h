@@ -20,7 +20,7 @@ struct Exchange {
   std::string target;
   std::string date;  // the header X-Amz-Date, or Date
 
-  std::string reply;  // as far as it came
+  std::string reply;  // the bytes received so far
   int status = 0;     // 0: no whole reply came
   bool keeps_alive = false;
   bool ended = false;

@@ -1,6 +1,6 @@
 #pragma once
 // Framing: finds where one HTTP message ends in the bytes of a connection, which stay as they are.
-// It leaves every other judgement to the gateway.
+// It leaves every other check to the gateway.
 
 #include <cstdint>
 #include <memory>
@@ -15,12 +15,12 @@ class Framing {
   enum class State : uint8_t { kIncomplete, kComplete, kMalformed };
   struct Head {
     bool complete = false;
-    std::string method;  // of a request
+    std::string method;  // requests only
     std::string target;
     std::string date;  // the header X-Amz-Date, or Date
     bool expects_continue = false;
     uint64_t length = 0;  // of the body, if the head states it
-    int status = 0;       // of a reply
+    int status = 0;       // replies only
     bool keeps_alive = false;
   };
 
@@ -32,7 +32,7 @@ class Framing {
   // `received` begins with the message, and only grows between calls.
   State scan(std::string_view received);
   const Head& head() const { return head_; }
-  // The bytes of a complete message.
+  // The size of the message, once it is complete.
   size_t size() const { return size_; }
 
   class Parser;

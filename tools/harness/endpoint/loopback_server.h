@@ -21,7 +21,7 @@ class LoopbackServer {
   static constexpr size_t kConnectionsMax = 1000;
 
   // Called on the connection's thread, and returns when the exchange has ended. Unless a whole
-  // reply has come, the connection is closed behind whatever has.
+  // reply has come, the connection is closed after the partial reply.
   using Handler = std::function<void(const std::shared_ptr<Exchange>&)>;
 
   // Port 0 takes a free port. Throws Failure.
@@ -48,7 +48,7 @@ class LoopbackServer {
   int listener_ = -1;
   uint16_t port_ = 0;
   std::atomic<bool> stopping_ = false;
-  std::list<Connection> connections_;  // of the accepting thread
+  std::list<Connection> connections_;  // used only by the accepting thread
   std::thread acceptor_;
 };
 

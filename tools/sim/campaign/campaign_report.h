@@ -1,6 +1,6 @@
 #pragma once
-// The verdict on a campaign: its failures by cause, a shrunk scenario for each cause, the seeds
-// that are still missing, and the floors of its figures.
+// The final report of a campaign: its failures by cause, a shrunk scenario for each cause, the
+// seeds that are still missing, and the floors of its figures.
 
 #include <filesystem>
 
@@ -17,7 +17,7 @@ struct CampaignReport {
   ShrinkBudget shrink_budget{.runs = 0};  // for each cause; zero: none is shrunk
 };
 
-// The ledger has terms. Sets the exit code unless all seeds have run and passed.
+// `ledger` must have its terms. Sets a failing exit code unless all seeds have run and passed.
 Result<void> report_campaign(Output& output, const Ledger& ledger, const CampaignReport& report);
 
 }  // namespace dogfs::tool

@@ -1,8 +1,8 @@
 #pragma once
-// Ledger: what the runs of a campaign have shown, kept in a directory. Each part of a campaign
-// appends to a file of its own, runs-PART.jsonl: a line of type "campaign" at each start, and then
-// a line for each seed, as `dogfs sim run --json` prints it, with its `build` and `time`. A line
-// that a crash has cut is skipped, and its seed runs again. The latest line of a seed counts.
+// Ledger: the results of a campaign's runs, kept in a directory. Each part of a campaign appends to
+// a file of its own, runs-PART.jsonl: a line of type "campaign" at each start, and then a line for
+// each seed, as `dogfs sim run --json` prints it, with its `build` and `time`. A line that a crash
+// has truncated is skipped, and its seed runs again. The latest line of a seed counts.
 
 #include <cstdint>
 #include <filesystem>
@@ -16,9 +16,9 @@
 
 namespace dogfs::tool {
 
-// What all parts of a campaign agree on.
+// The parameters that all parts of a campaign must share.
 struct CampaignTerms {
-  std::string scenario;  // the text of its file; empty: randomised runs
+  std::string scenario;  // the text of the scenario file; empty: randomised runs
   std::string mutant;
   SeedRange seeds;
 };
@@ -37,12 +37,12 @@ class Ledger {
   Result<void> agree(const CampaignTerms& terms, const std::string& where);
   void add(const RunLine& line, Entry entry);
 
-  // Nothing while no part has begun.
+  // Returns nothing until some part of the campaign has begun.
   const std::optional<CampaignTerms>& terms() const { return terms_; }
   // All seeds that some part was asked for: in order, and with gaps between them.
   const std::vector<SeedRange>& ranges() const { return ranges_; }
   const std::map<uint64_t, Entry>& seeds() const { return seeds_; }
-  // Of the seeds that have passed.
+  // The totals of the seeds that have passed.
   const Totals& totals() const { return totals_; }
   uint64_t lines_skipped() const { return lines_skipped_; }
 
@@ -57,7 +57,7 @@ class Ledger {
   uint64_t lines_skipped_ = 0;
 };
 
-// The file of one part, locked while this lives.
+// The ledger file of one part of a campaign, locked while this object lives.
 class LedgerFile {
  public:
   LedgerFile() = default;

@@ -1,6 +1,6 @@
 #pragma once
-// The failure that shrink and explain begin with: a run, and the promise of it that they follow.
-// A run may break several promises, and a smaller run need not break the others.
+// The failure that shrink and explain begin with: a run, and the violated invariant that they
+// follow. A run may break several invariants, and a smaller run need not break the others.
 
 #include <optional>
 #include <string>
@@ -15,7 +15,7 @@ std::optional<sim::Violation> choose_violation(const sim::RunResult& result,
                                                const std::string& mutant,
                                                const std::string& oracle);
 
-// Runs the subject. kPrecondition: it passes, or fails in a way that cannot be followed.
+// Runs the selected run. kPrecondition: it passes, or fails in a way that cannot be followed.
 Result<sim::Finding> find_failure(const Subject& subject, const std::string& oracle);
 
 }  // namespace dogfs::tool

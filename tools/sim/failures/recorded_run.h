@@ -11,7 +11,7 @@
 
 namespace dogfs::tool {
 
-// Called in the worker.
+// Turns a recording into text. Called in the worker process.
 using Render = std::function<std::string(const sim::Recording&)>;
 
 // `known`: the result of an earlier run of the capsule, whose violations the recording gets, with

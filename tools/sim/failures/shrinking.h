@@ -13,7 +13,7 @@ class Output;
 
 struct Shrinking {
   Subject subject;
-  std::string file;  // of the result
+  std::string file;  // receives the shrunk scenario
   uint32_t workers = 1;
   ShrinkBudget budget;
 };
@@ -21,14 +21,14 @@ struct Shrinking {
 struct Shrunk {
   sim::Finding finding;
   uint64_t runs = 0;
-  bool finished = false;  // within the budget
+  bool finished = false;  // the shrink completed within its budget
 };
 
 // Shows its progress on a terminal. Errors as replace_file().
 Result<Shrunk> shrink_to_file(Output& output, const Shrinking& shrinking,
                               const sim::Finding& failing);
 
-// kInvalid.
+// Fails with kInvalid if the seed is too large to be stored in a scenario file.
 Result<void> check_seed_fits_file(uint64_t seed);
 
 }  // namespace dogfs::tool

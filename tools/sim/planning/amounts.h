@@ -9,7 +9,7 @@
 
 namespace dogfs::tool {
 
-// kB, MB, GB, TB and PB are powers of 1000; KiB to PiB of 1024. Above 0.
+// kB, MB, GB, TB and PB are powers of 1000; KiB to PiB of 1024. The size must be above 0.
 Result<double> parse_size_with_unit(std::string_view option, std::string_view text);
 // "2%" is 0.02. Above 0, and at most 100 %.
 Result<double> parse_percent(std::string_view option, std::string_view text);

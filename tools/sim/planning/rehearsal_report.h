@@ -1,6 +1,6 @@
 #pragma once
-// What `dogfs admin rehearse` tells of its runs, for people and as JSON.
-// The run without faults gives the verdict; the others give a median and a worst case.
+// The report of `dogfs admin rehearse`, for people and as JSON. The run without faults gives the
+// verdict; the others give a median and a worst case.
 
 #include <map>
 #include <string>
@@ -12,11 +12,11 @@ namespace dogfs::tool {
 class Output;
 struct StepOutlook;
 
-// True: the cluster itself says that the step loses data or cannot be finished, and that was told.
+// Prints the reason and returns true if the cluster says that the step loses data or cannot end.
 bool report_objection(Output& output, const std::string& step, const StepOutlook& outlook);
 
 // `runs`: by seed, with seed 1 among them. `step`: "draining chunk-3". False: the step cannot be
-// finished, or some run lost data or broke a promise.
+// finished, or some run lost data or violated an invariant.
 bool report_rehearsal(Output& output, const std::string& step, const sim::Rehearsal& rehearsal,
                       const std::map<uint64_t, sim::RunResult>& runs);
 

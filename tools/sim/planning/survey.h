@@ -1,6 +1,6 @@
 #pragma once
-// Survey: what a rehearsal takes from a real cluster. It only asks, and changes nothing.
-// Servers are asked about in several requests, so the figures are of no single moment.
+// Survey: a read-only scan of a real cluster, as the input of a rehearsal. It takes several
+// requests, so the figures are not a consistent snapshot.
 
 #include <cstdint>
 #include <map>
@@ -16,15 +16,15 @@ namespace dogfs::tool {
 class Output;
 
 struct Survey {
-  // Its servers that are dead or silent are lost, those that are being emptied are drained.
+  // Dead or unresponsive servers count as lost, and draining servers as drained.
   sim::Rehearsal cluster;
   std::vector<placement::Node> nodes;  // in the order of cluster.servers
 };
 
-// `cluster`: as --cluster. Nothing after an error, which it has reported. Leaves no thread behind.
+// `cluster` is as for --cluster. Prints any error and returns nothing. Leaves no thread behind.
 std::optional<Survey> survey_cluster(Output& output, const std::string& cluster);
 
-// What the cluster says of a step. Unlike the copy, it knows the place and policy of each block.
+// The real cluster's forecast for a step. Unlike the simulation, it knows each block's placement.
 struct StepOutlook {
   uint64_t blocks_lost = 0;
   std::string obstacle;  // why the step cannot be finished

@@ -21,7 +21,7 @@ namespace dogfs::tool {
 
 class EndlessFaults {
  public:
-  // Of the gateway. Each outage lasts longer.
+  // The gateway's operation timeout. Every injected outage lasts longer.
   static constexpr Duration kOperationLimit = 2s;
 
   EndlessFaults(sim::World& world, sim::Injector& injector);

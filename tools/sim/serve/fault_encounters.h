@@ -18,7 +18,7 @@ namespace dogfs::tool {
 struct FaultEncounter {
   std::string fault;
   uint64_t requests = 0;
-  uint64_t failed = 0;  // of those requests
+  uint64_t failed = 0;  // how many of `requests` failed
 };
 
 class FaultEncounters {

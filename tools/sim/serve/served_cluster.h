@@ -1,6 +1,6 @@
 #pragma once
 // ServedCluster: one run of `dogfs sim serve`: a simulated cluster, its faults, and an endpoint.
-// The faults are those of a scenario, or are drawn from the seed without end.
+// The faults are those of a scenario, or are generated from the seed without end.
 
 #include <memory>
 #include <optional>
@@ -18,7 +18,7 @@ struct ServedRun {
   uint64_t seed = 0;
   std::optional<sim::Scenario> scenario = {};  // from as_served()
   WallTime date = {};
-  std::string bucket = {};  // is made before the faults begin
+  std::string bucket = {};  // a bucket to create before the faults begin
   bool record = false;
   std::string replay = {};  // the command that repeats the run
   sim::EndpointOptions endpoint = {};

@@ -13,7 +13,7 @@
 
 namespace dogfs::tool {
 
-// Each as "NAME=value".
+// The environment variables that point AWS SDKs at the endpoint, each as "NAME=value".
 std::vector<std::string> variables_for(const SimulatedCluster::Endpoint& endpoint,
                                        const std::string& bucket);
 
@@ -25,7 +25,7 @@ class UserProgram {
 
   // The exit code as a shell gives it, once the command has ended.
   std::optional<int> exit_code();
-  // To the shell and to every process below it.
+  // Sends the signal to the shell and to every process below it.
   void send(int signal) const;
 
  private:

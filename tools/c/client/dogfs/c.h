@@ -3,7 +3,7 @@
 // only add functions, options, statuses and members at the end of dogfs_entry.
 //
 // Each operation begins a call and returns at once. dogfs_wait() gives its status, and dogfs_free()
-// cancels it if need be. So one thread can have many calls under way, and can look for a signal
+// cancels it if need be. So one thread can have many calls in flight, and can look for a signal
 // between two waits. Any thread may use a client; one thread at a time uses a call.
 //
 //   dogfs_call* call = dogfs_put(client, "/notes/today", "it rains", 8, NULL);
@@ -12,8 +12,8 @@
 //
 // Paths are UTF-8 and begin with a slash. Texts are copied, but bytes and buffers stay in use until
 // the call has ended or is freed. Options are NULL, or names and values in turn, ending with NULL.
-// Flags have the value "1" or "0". An unknown option gives DOGFS_INVALID.
-// In the child of a fork(), the parent's clients give DOGFS_CLOSED: connect again.
+// Flags have the value "1" or "0". An unknown option gives DOGFS_INVALID. In the child of a fork(),
+// the parent's clients give DOGFS_CLOSED: connect again.
 
 #include <stddef.h>
 #include <stdint.h>
@@ -36,7 +36,7 @@ enum {
   DOGFS_CORRUPT = 8,
   DOGFS_NO_SPACE = 9,
   DOGFS_IO = 10,
-  DOGFS_CLOSED = 11,  // the client or the file
+  DOGFS_CLOSED = 11,  // the client or the file is closed
   DOGFS_TOO_LARGE = 12,
   DOGFS_UNSUPPORTED = 13,
   DOGFS_IS_DIRECTORY = 14,
@@ -60,14 +60,14 @@ typedef struct dogfs_entry {
   const char* link_target;  // empty unless this is a symbolic link; no function follows links
 } dogfs_entry;
 
-// Such as "0.1.1".
+// The library's version, such as "0.1.1".
 const char* dogfs_version(void);
 // The library's sizeof(dogfs_entry), which tells a program which members it may read.
 size_t dogfs_entry_size(void);
 
 // --- Calls ---
 
-// Waits up to so many milliseconds, or without end if that is negative. Gives the status.
+// Waits up to `milliseconds`, or forever if that is negative. Returns the call's status.
 int dogfs_wait(dogfs_call* call, int milliseconds);
 // The results of a call that has ended. Pointers stay valid until the call is freed.
 const char* dogfs_text(const dogfs_call* call);  // the message of an error; otherwise mostly empty
@@ -77,7 +77,7 @@ const dogfs_entry* dogfs_entry_at(const dogfs_call* call, size_t index);  // NUL
 // Copies the bytes of dogfs_get(), at most `size`, and gives how many.
 size_t dogfs_copy_bytes(const dogfs_call* call, void* into, size_t size);
 // Returns when the call no longer uses the caller's memory. A change that is cancelled may or may
-// not be made. Takes NULL.
+// not be made. Accepts NULL.
 void dogfs_free(dogfs_call* call);
 
 // --- Clients ---
@@ -91,7 +91,7 @@ void dogfs_free(dogfs_call* call);
 dogfs_call* dogfs_connect(dogfs_options options, dogfs_client** client);
 // Ends the client's threads, calls and files. Other threads may still use the pointer.
 void dogfs_disconnect(dogfs_client* client);
-// Disconnects, and frees the pointer. Takes NULL.
+// Disconnects, and frees the pointer. Accepts NULL.
 void dogfs_free_client(dogfs_client* client);
 
 // --- Writing ---
@@ -105,18 +105,18 @@ void dogfs_free_client(dogfs_client* client);
 //   customer_key  or with this key of 64 hexadecimal digits, which every reader must then give
 dogfs_call* dogfs_put(dogfs_client* client, const char* path, const void* bytes, size_t size,
                       dogfs_options options);
-// The same piece by piece. The number is a handle for one write at a time, a commit, and
+// Stores a file piece by piece. dogfs_number() is a handle for one write at a time, a commit, and
 // dogfs_close(). Without the commit, or after a cancelled write, nothing is stored.
 dogfs_call* dogfs_create(dogfs_client* client, const char* path, dogfs_options options);
 dogfs_call* dogfs_write(dogfs_client* client, uint64_t handle, const void* bytes, size_t size);
 dogfs_call* dogfs_commit(dogfs_client* client, uint64_t handle);
 // Adds a record of 1 byte to 1 MiB, whole and once, to a file, which is made if it is missing. Any
-// number of programs may append at once. The number is the record's offset.
+// number of programs may append at once. dogfs_number() is the record's offset.
 dogfs_call* dogfs_append(dogfs_client* client, const char* path, const void* bytes, size_t size);
 
 // --- Reading ---
 
-// The number says how many bytes dogfs_copy_bytes() has. A negative offset counts from the end.
+// dogfs_number() says how many bytes dogfs_copy_bytes() has. A negative offset counts from the end.
 // Options: customer_key, snapshot.
 dogfs_call* dogfs_get(dogfs_client* client, const char* path, int64_t offset, uint64_t length,
                       dogfs_options options);
@@ -125,21 +125,21 @@ dogfs_call* dogfs_get(dogfs_client* client, const char* path, int64_t offset, ui
 // The text differs for any two files, and after a write in place. Options: customer_key, snapshot,
 //   hold  a flag: keeps the bytes readable while the file is open, even if it is replaced
 dogfs_call* dogfs_open(dogfs_client* client, const char* path, dogfs_options options);
-// The number says how many bytes were read: fewer than `size` only at the end of the file.
+// dogfs_number() is the count of bytes read: fewer than `size` only at the end of the file.
 dogfs_call* dogfs_read(dogfs_client* client, uint64_t handle, uint64_t offset, void* into,
                        size_t size);
 void dogfs_close(dogfs_client* client, uint64_t handle);
 
 // --- Names ---
 
-// Gives one entry.
+// The call's result is one entry, available from dogfs_entry_at().
 dogfs_call* dogfs_stat(dogfs_client* client, const char* path);
-// Gives up to `count`, and at most 1000, entries that are named after `after` ("" at first), in the
-// order of their bytes. The number is 1 if more follow.
+// Gives up to `count`, and at most 1000, entries whose names sort after `after` ("" at first), in
+// the order of their bytes. dogfs_number() is 1 if more follow.
 dogfs_call* dogfs_list(dogfs_client* client, const char* path, const char* after, size_t count);
-// Option: parents, which also accepts a directory that is there.
+// Option: parents, which also accepts an existing directory.
 dogfs_call* dogfs_make_directory(dogfs_client* client, const char* path, dogfs_options options);
-// As rename() of POSIX. The text may hold a warning. Options: if_absent, parents.
+// As rename() of POSIX. dogfs_text() may hold a warning. Options: if_absent, parents.
 dogfs_call* dogfs_rename(dogfs_client* client, const char* from, const char* to,
                          dogfs_options options);
 // Copies a file; bytes move only into a stronger storage policy. Options: if_absent, if_version
@@ -158,7 +158,7 @@ dogfs_call* dogfs_list_at(dogfs_client* client, const char* path, const char* sn
 // Gives an entry for each snapshot at, above or below the path, the oldest first. The entry has the
 // snapshot's name and time, and its directory as link_target.
 dogfs_call* dogfs_list_snapshots(dogfs_client* client, const char* path);
-// Both are for administrators. The text may hold a warning.
+// Only administrators may create and delete snapshots. dogfs_text() may hold a warning.
 dogfs_call* dogfs_create_snapshot(dogfs_client* client, const char* path, const char* name);
 dogfs_call* dogfs_delete_snapshot(dogfs_client* client, const char* path, const char* name);
 

@@ -42,12 +42,12 @@ enum {
 dogfs_call* dogfs_sim_start(uint64_t seed, dogfs_options options, dogfs_sim** sim);
 // From any thread: kills all programs for good, and closes the endpoints.
 void dogfs_sim_stop(dogfs_sim* sim);
-// Stops, and frees the pointer. Clients are freed by dogfs_free_client(). Takes NULL.
+// Stops, and frees the pointer. Clients are freed by dogfs_free_client(). Accepts NULL.
 void dogfs_sim_free(dogfs_sim* sim);
 
-// The text is the client's name.
+// dogfs_text() is the client's name.
 dogfs_call* dogfs_sim_add_client(dogfs_sim* sim, dogfs_client** client);
-// The text has four lines: name, URL, access key and secret key.
+// dogfs_text() has four lines: name, URL, access key and secret key.
 dogfs_call* dogfs_sim_add_endpoint(dogfs_sim* sim);
 dogfs_call* dogfs_sim_before_request(dogfs_sim* sim, const char* endpoint_name);
 
@@ -56,18 +56,18 @@ dogfs_call* dogfs_sim_inject(dogfs_sim* sim, int kind, const char* victim, int64
 dogfs_call* dogfs_sim_inject_into_program(dogfs_sim* sim, int kind, const char* victim,
                                           uint32_t after_calls, int64_t lasts_ms);
 
-// The number is the simulated time in nanoseconds.
+// dogfs_number() is the simulated time in nanoseconds.
 dogfs_call* dogfs_sim_now(dogfs_sim* sim);
 dogfs_call* dogfs_sim_sleep(dogfs_sim* sim, int64_t nanoseconds);
 dogfs_call* dogfs_sim_heal(dogfs_sim* sim);
-// The number is 1 if the program of this thread was killed since this was last asked.
+// dogfs_number() is 1 if this thread's program was killed since the last call of this function.
 dogfs_call* dogfs_sim_take_death(dogfs_sim* sim);
 // Starts the clients and endpoints of killed programs again.
 dogfs_call* dogfs_sim_restart(dogfs_sim* sim);
 // Calls program(0) to program(count - 1), each on a thread of its own, and one at a time.
 dogfs_call* dogfs_sim_run_together(dogfs_sim* sim, void (*program)(size_t index), size_t count);
 
-// The text has a line for each.
+// dogfs_text() has a line for each invariant of DogFS that was violated.
 dogfs_call* dogfs_sim_broken_promises(dogfs_sim* sim);
 // `verdict` says how your program has failed, as the headline of the picture; NULL if it has not.
 dogfs_call* dogfs_sim_draw(dogfs_sim* sim, const char* file, const char* verdict);

@@ -10,7 +10,7 @@ namespace dogfs::tool {
 
 class Output;
 
-// After the commands on files were added.
+// Call it after the file commands are added, because it gives them the option --snapshot.
 void add_snapshot_commands(CLI::App& app, Output& output);
 
 void add_snapshot_restore_command(CLI::App& snapshot, Output& output);

@@ -1,7 +1,7 @@
 #pragma once
-// Home: the directory that a file was written in. What a cluster's files say of process ids, ports
-// and paths is true of their own directory; in a copy of it, it is true of the original. A
-// directory that is moved stays the same one, with its inode and the time of its birth.
+// Home: identifies the directory in which a file was written, to detect copies. In a copy of a
+// cluster's directory, the stored process ids, ports and paths still refer to the original. A moved
+// directory keeps its identity: its inode and its creation time.
 
 #include <filesystem>
 #include <string>
@@ -20,9 +20,9 @@ struct Home {
   uint64_t inode = 0;
   int64_t born = 0;  // in nanoseconds of wall time; 0 where the file system does not tell
 
-  // kNotFound, kDenied, kIo.
+  // Reads the directory's identity. Errors: kNotFound, kDenied, kIo.
   static Result<Home> of(const std::filesystem::path& directory);
-  // A disk may have another number after a restart of the machine.
+  // Ignores the device number, which may change when the machine restarts.
   bool same_directory(const Home& other) const {
     return inode == other.inode && born == other.born;
   }

@@ -12,7 +12,7 @@
 
 namespace dogfs::tool {
 
-// Without blanks, line ends, no-break spaces and byte order marks at either end.
+// Strips blanks, line ends, no-break spaces and byte order marks at either end.
 std::string_view trimmed_setting(std::string_view text);
 
 // Why the text is probably not the intended value, and what to do, as the rest of a sentence about

@@ -32,10 +32,10 @@ struct NumberRange {
 // One JSON object of a file. A handle: the file must outlive it.
 class Settings {
  public:
-  // Also makes the key a known one.
+  // Also marks the key as known, so that finish() does not warn about it.
   bool has(const std::string& key) const;
 
-  // A missing key is an error for all of these.
+  // A missing key is an error for all of these getters.
   std::string text(const std::string& key) const;
   bool flag(const std::string& key) const;
   uint64_t number(const std::string& key, NumberRange range = {}) const;

@@ -1,6 +1,6 @@
 #pragma once
-// Options that may be given as variables: --some-thing is also DOGFS_SOME_THING. Which ones is a
-// promise to scripts and to the configurations of services.
+// Options that may be given as environment variables: --some-thing is also DOGFS_SOME_THING.
+// Scripts and service configurations rely on this set of options.
 
 namespace CLI {
 class App;
@@ -8,9 +8,9 @@ class App;
 
 namespace dogfs::tool {
 
-// All options of servers, clusters and measurements. What is done to files is said by the command
-// line alone, but for --cluster, --json and those options that had a variable in the first release:
-// a service's DOGFS_NAME in the environment is not what `dogfs find` looks for.
+// Gives a variable to every option of servers, clusters and benchmarks. File commands get variables
+// only for --cluster, --json and the options that had one in the first release, so that a service's
+// DOGFS_NAME does not change what `dogfs find` looks for.
 void name_variables(CLI::App& app);
 
 }  // namespace dogfs::tool

@@ -1,6 +1,6 @@
 #pragma once
 // How the commands that list files show them: as text for a person, whose terminal must not obey
-// what somebody put into a name, and as a row of JSON.
+// control characters in a name, and as a row of JSON.
 
 #include <string>
 #include <string_view>
@@ -14,7 +14,7 @@ namespace dogfs::tool {
 
 // "2026-12-18T07:40:00Z".
 std::string utc(WallTime time);
-// "-rw-r-----"; only the first letter when the mode says nothing.
+// "-rw-r-----"; only the first letter if no mode is set.
 std::string mode_text(const metadata::Attributes& attributes);
 // "0640".
 std::string octal_mode(uint16_t mode);
@@ -23,11 +23,11 @@ std::string octal_mode(uint16_t mode);
 std::string printable(std::string name);
 // Printable: "photos/", "latest -> v2" for a symbolic link, or else the name alone.
 std::string marked_name(const std::string& name, const metadata::Attributes& attributes);
-// Without that, it cannot stand in JSON.
+// Only valid UTF-8 can be put into JSON.
 using metadata::is_utf8;
 
 // {"type", "bytes", "blocks", "inline", "policy", "modified"}, and "appending", "owner", "group",
-// "mode", "file_type", "target", "links" where there is such a thing.
+// "mode", "file_type", "target", "links" where they apply.
 Row entry_row(const metadata::Attributes& attributes);
 
 }  // namespace dogfs::tool

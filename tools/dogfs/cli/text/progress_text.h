@@ -1,6 +1,6 @@
 #pragma once
-// What a line about a transfer under way says: how far it is, how fast, and how long it still
-// takes. Pure: the numbers in, the text out.
+// Formats the progress line of a transfer: the amount done, the rate and the remaining time. Pure
+// functions from numbers to text.
 
 #include <cstdint>
 #include <optional>
@@ -15,7 +15,7 @@ struct TransferState {
   uint64_t bytes = 0;                   // so far
   std::optional<uint64_t> total_bytes;  // absent: unknown, or with `total_files`: no bytes move
   uint64_t files = 0;
-  uint64_t total_files = 0;  // 0: it is about one
+  uint64_t total_files = 0;  // 0: a single-file transfer
   Duration elapsed{};
 };
 

@@ -11,9 +11,9 @@
 
 namespace dogfs::tool {
 
-// "1000", "10MiB", "10M", "1.5g": units are powers of 1024. kInvalid.
+// Parses sizes such as "1000", "10MiB", "10M" or "1.5g". Units are powers of 1024. kInvalid.
 Result<uint64_t> parse_bytes(std::string_view text);
-// "90s", "30m", "12h", "7d", "2w"; `unit` is meant when there is none. Seconds. kInvalid.
+// Parses "90s", "30m", "12h", "7d" or "2w" into seconds. `unit` is the default unit. kInvalid.
 Result<uint64_t> parse_age(std::string_view text, char unit);
 
 // "debug", "info", "warning" or "error"; kInvalid.
@@ -21,10 +21,10 @@ Result<LogLevel> parse_log_level(std::string_view text);
 
 // At most four digits and a unit, rounded up as `ls -h` does: "0", "999", "1.5K", "12M".
 std::string short_bytes(uint64_t bytes);
-// "12 days", "36 hours": in the largest unit that leaves no rest.
+// "12 days", "36 hours": in the largest unit that leaves no remainder.
 std::string long_age(uint64_t seconds);
 
-// What a filter asks for: "+10" more, "-10" less, "10" just that.
+// A numeric filter: "+10" means more than 10, "-10" less, and "10" exactly 10.
 struct Bound {
   enum class Side : uint8_t { kMore, kLess, kEqual };
   Side side = Side::kEqual;

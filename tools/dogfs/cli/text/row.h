@@ -15,7 +15,7 @@ class Output;
 using Value = std::variant<std::string, uint64_t, bool>;
 using Row = std::vector<std::pair<std::string, Value>>;
 
-// Prints it when JSON is wanted.
+// Prints the row, but only with --json.
 void show_row(Output& output, const Row& row);
 
 }  // namespace dogfs::tool

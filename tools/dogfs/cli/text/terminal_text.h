@@ -1,5 +1,5 @@
 #pragma once
-// Text that a terminal shows and does not obey. Names, owners and labels are other people's bytes:
+// Escapes text so that a terminal does not interpret it. Names, owners and labels are untrusted:
 // they could clear the screen, set the window's title, or reverse the words around them. Pure.
 
 #include <cstdint>
