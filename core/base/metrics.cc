@@ -7,7 +7,7 @@
 namespace dogfs {
 namespace {
 
-// "0.0025", "1"
+// Formats microseconds as seconds without trailing zeros: "0.0025", "1".
 std::string decimal_seconds(uint64_t microseconds) {
   std::string text = fmt::format("{}.{:06}", microseconds / 1'000'000, microseconds % 1'000'000);
   while (text.ends_with('0')) text.pop_back();

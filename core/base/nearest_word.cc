@@ -26,9 +26,9 @@ size_t word_distance(std::string_view a, std::string_view b) {
 
 std::string nearest_word(std::string_view typed, const std::vector<std::string>& words) {
   std::string nearest;
-  size_t least = std::max<size_t>(1, typed.size() / 3) + 1;  // as far as this is chance
+  size_t least = std::max<size_t>(1, typed.size() / 3) + 1;  // a match this distant is coincidence
   for (const auto& word : words) {
-    // The beginning of a long word is meant to be that word.
+    // A prefix of a long word counts as a near match of that word.
     const bool begun = typed.size() >= 3 && word.starts_with(typed);
     const size_t distance = begun ? 1 : word_distance(typed, word);
     if (distance >= least || distance >= std::max(typed.size(), word.size())) continue;

@@ -95,7 +95,7 @@ bool begins_comment(std::string_view text) {
   return text.starts_with('#') || text.starts_with("; ") || text.starts_with("// ");
 }
 
-// 0 if the text begins with no comment.
+// The length of the comment at the start of the text, or 0 if there is none.
 size_t json_comment_size(std::string_view text) {
   if (text.starts_with('#') || text.starts_with("//"))
     return std::min(text.find('\n'), text.size());

@@ -6,7 +6,8 @@
 namespace dogfs::chunk {
 namespace {
 
-constexpr Duration kTendBatchesAgainAfter = 10s;  // an error; a disk may also have returned by then
+// After an error; a failed disk may be back by then.
+constexpr Duration kTendBatchesAgainAfter = 10s;
 
 }  // namespace
 

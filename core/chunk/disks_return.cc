@@ -30,7 +30,7 @@ Task<Result<void>> Disks::check_own(Directory& directory) {
   const auto is_found = [&](const auto& each) {
     return each->identity && each->identity->own() == found.own();
   };
-  // A directory that could not be read at the start may be any that is known and is not here.
+  // A directory that was unreadable at start-up may have any known identity that is not in use.
   const bool own = directory.identity ? is_found(&directory)
                                       : std::ranges::binary_search(known_names(), found.own()) &&
                                             std::ranges::none_of(directories_, is_found);

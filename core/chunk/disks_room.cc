@@ -1,5 +1,5 @@
-// Disks: how much room a disk really has. Free bytes do not say it when inodes have run out, when a
-// quota is reached, or when two directories share a file system.
+// Disks: how much free space a disk really has. Free bytes are misleading when inodes have run out,
+// when a quota is reached, or when two directories share a file system.
 #include <algorithm>
 #include <map>
 
@@ -11,9 +11,9 @@ namespace dogfs::chunk {
 namespace {
 
 constexpr std::string_view kRoomFile = "probe.room";
-constexpr uint64_t kFreeFilesMin = 4;  // for shards that are begun before the next look
+constexpr uint64_t kFreeFilesMin = 4;  // headroom for shards begun before the next check
 constexpr uint64_t kTrialBytesMin = 4 * limits::kKiB;
-constexpr int kRoomTrials = 3;  // all must fail
+constexpr int kRoomTrials = 3;  // a disk is full only if all probes fail
 constexpr Duration kTrialsApart = 100ms;
 constexpr Duration kRefusingTrialsApart = 2s;
 
@@ -60,7 +60,7 @@ void Disks::tell_of_change() const {
   if (changed_) changed_();
 }
 
-// After a refusal, and for as long as refusals last.
+// Probes the disk's free space after a refused write, for as long as refusals last.
 Task<> Disks::watch_room(Directory& directory) {
   for (;;) {
     co_await directory.refused.wait();
@@ -76,7 +76,7 @@ Task<> Disks::watch_room(Directory& directory) {
   }
 }
 
-// Empty when a shard fits, and when the space that is reported already says that none does.
+// Returns why no shard fits; empty if a shard fits, or if the reported space already shows that.
 Task<std::string> Disks::find_refusal(Directory& directory) {
   const uint64_t bytes = std::max(directory.shard_bytes, kTrialBytesMin);
   Result<void> made;

@@ -1,4 +1,5 @@
-// Store: where its files lie, how a start finds them, and how they move into batches (README.md).
+// Store: where its files are stored, how a start finds them, and how they move into batches
+// (README.md).
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -93,8 +94,8 @@ Task<Result<void>> Store::recover() {
   co_return Result<void>();
 }
 
-// Gives the batches in it. A name without its file's bytes cannot be there, since they are synced
-// before the rename. But a crash of the process may have left a name unsynced.
+// Returns the batches in this directory. A name without its file's bytes cannot be there, since
+// they are synced before the rename. But a crash of the process may have left a name unsynced.
 Task<Result<std::vector<BatchNumber>>> Store::recover_directory(BatchNumber batch) {
   DirectorySync& names = batches_.at(batch).names;
   const auto before = names.mark();
@@ -178,7 +179,7 @@ Task<Result<void>> Store::look_again() {
   co_return Result<void>();
 }
 
-// --- Moving them ---
+// --- Moving files into batches ---
 
 Task<Result<bool>> Store::tend_batches(size_t shards_min) {
   batch_shards_min_ = shards_min;
@@ -215,7 +216,7 @@ Task<Result<void>> Store::dissolve(BatchNumber batch) {
   co_return Result<void>();
 }
 
-// Its shards have left durably before its name goes. Foreign files keep the directory.
+// The batch's shards have durably left before its directory is removed. Foreign files keep it.
 Task<Result<void>> Store::remove_batch(BatchNumber batch) {
   Disk& disk = env_.disk();
   CO_TRY_VOID(unless_missing(co_await disk.remove(path(batch, kBatchIndexFile))));
@@ -292,7 +293,7 @@ Task<Result<void>> Store::move_file(ShardName name, BatchNumber to) {
     moved = co_await env_.disk().rename(path(from, file_name(name)), path(to, file_name(name)));
     if (moved || !moved.error().is(Code::kNotFound)) break;
   }
-  if (to == kNoBatch) moved = unless_missing(std::move(moved));  // it is about to be replaced
+  if (to == kNoBatch) moved = unless_missing(std::move(moved));  // the file is about to be replaced
   if (moved) {
     leave_places(name);
     enter(name, to);

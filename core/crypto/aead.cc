@@ -31,7 +31,7 @@ bool Aead::run(bool encrypts, const Nonce& nonce, std::string_view bound, std::s
             1 &&
         update(nullptr, bound) && update(out, in));
   if (!encrypts) CHECK(EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_SET_TAG, kTagBytes, tag) == 1);
-  unsigned char nothing = 0;  // GCM holds no bytes back
+  unsigned char nothing = 0;  // GCM's final step writes no bytes
   if (EVP_CipherFinal_ex(context, &nothing, &length) != 1) return false;
   return !encrypts || EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_GET_TAG, kTagBytes, tag) == 1;
 }

@@ -34,7 +34,7 @@ OSSL_PARAM octets(const char* name, std::string& bytes) {
 void Mac::Free::operator()(evp_mac_ctx_st* context) const { EVP_MAC_CTX_free(context); }
 
 Mac::Mac(std::string_view key) {
-  // A new context would look up two algorithms, which costs more than the sums.
+  // A new context would look up two algorithms, which costs more than the HMAC itself.
   static const std::unique_ptr<evp_mac_ctx_st, Free> kTemplate(new_sha256_mac());
   context_.reset(EVP_MAC_CTX_dup(kTemplate.get()));
   CHECK(context_ != nullptr &&

@@ -36,7 +36,7 @@ std::optional<Key> montgomery_form(Key edwards) {
                       BN_mod_mul(u, u, sum, prime, context) == 1 &&
                       BN_bn2lebinpad(u, out.data(), kLength) == kLength;
   BN_CTX_end(context);
-  ERR_clear_error();  // or TLS on this thread would take it for its own
+  ERR_clear_error();  // or TLS on this thread would report this error
   return mapped ? std::optional(out) : std::nullopt;
 }
 

@@ -19,7 +19,7 @@ static_assert(kFrameTagBytes == crypto::kTagBytes && metadata::kDataKeyBytes == 
 static_assert(SegmentHeader::kMagic.size() + 2 * sizeof(uint32_t) + metadata::kKeySeedBytes ==
               metadata::kSegmentHeaderBytes);
 
-// Hands out the bytes of several pieces. Only a stretch that spans pieces is copied.
+// Hands out the bytes of several pieces. Only a range that spans pieces is copied.
 class PieceReader {
  public:
   explicit PieceReader(std::span<const Buffer> pieces) : pieces_(pieces) {
@@ -27,7 +27,7 @@ class PieceReader {
   }
   size_t left() const { return left_; }
 
-  // Valid until the next call.
+  // The returned view is valid until the next call.
   std::string_view next(size_t most) {
     const size_t size = std::min(most, left_);
     left_ -= size;
@@ -50,7 +50,7 @@ class PieceReader {
   }
 
   std::span<const Buffer> pieces_;
-  size_t used_ = 0;  // of the first piece
+  size_t used_ = 0;  // bytes consumed from the first piece
   size_t left_ = 0;
   std::string joined_;
 };

@@ -12,7 +12,7 @@
 namespace dogfs::encryption {
 namespace {
 
-// Key services print 32 bytes so: 43 digits and one padding sign.
+// Key services print a 32-byte key as 43 base64 digits and one padding sign.
 std::optional<std::string> key_from_base64(std::string_view text) {
   constexpr std::string_view kDigits =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";

@@ -13,8 +13,8 @@ constexpr size_t kCachedNamesMax = 4096;
 static_assert(kCachedNamesMax > NameCache::kLookUpsMax);
 // The connections that a program opens together share one look-up.
 constexpr Duration kAnswerFreshFor = 250ms;
-// A name server that answered so quickly is waited for as long again. That saves an attempt at the
-// old address of a name that has moved. Nothing fails when this time ends.
+// If the last look-up was this quick, callers wait this long for a fresh answer. That saves an
+// attempt at the old address of a name that has moved. Nothing fails when this time ends.
 constexpr Duration kQuickLookUp = 50ms;
 // An old answer is more likely wrong, so it is worth a longer wait.
 constexpr Duration kAnswerOldAfter = 5min;
@@ -44,7 +44,7 @@ struct NameCache::Name {
   Instant asked = Instant::min();
   Instant fresh_until = Instant::min();
   Instant kept_until = kNever;
-  Duration took{};  // the last look-up
+  Duration took{};  // duration of the last look-up
   Collect collect;
   Event idle;  // no look-up is in flight
 };
@@ -87,7 +87,7 @@ void NameCache::ask(Env& env, const std::string& host, const std::shared_ptr<Nam
   name->collect = look_up_(host, op);
 }
 
-// Forgets the name that was not asked for longest.
+// Evicts the least recently used name if the cache is full.
 void NameCache::make_room() {
   if (names_.size() < kCachedNamesMax) return;
   names_.erase(std::ranges::min_element(names_, {}, [](const auto& entry) {

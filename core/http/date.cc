@@ -50,7 +50,7 @@ std::optional<int64_t> seconds_of(const Time& time) {
   return seconds(day).count() + int64_t{time.hour} * 3600 + int64_t{time.minute} * 60 + time.second;
 }
 
-// Reads what a pattern says: a digit for each 'Y', 'M', 'D', 'h', 'm' and 's', else the same.
+// Parses text by a pattern: 'Y', 'M', 'D', 'h', 'm' and 's' match a digit, the rest is literal.
 std::optional<Time> match(std::string_view text, std::string_view pattern) {
   if (text.size() != pattern.size()) return std::nullopt;
   Time out;
@@ -87,7 +87,7 @@ std::string http_date(int64_t since_epoch) {
 }
 
 std::optional<int64_t> parse_http_date(std::string_view text) {
-  // As RFC 5322 writes it; botocore and s3cmd sign such dates.
+  // Accept a numeric zone as in RFC 5322, because botocore and s3cmd sign such dates.
   std::string in_gmt;
   if (text.ends_with(" +0000") || text.ends_with(" -0000")) {
     in_gmt = std::string(text.substr(0, text.rfind(' '))) + " GMT";

@@ -12,7 +12,7 @@ namespace {
 constexpr size_t kBoundaryMax = 70;  // RFC 2046
 constexpr size_t kPartHeadersMax = 8192;
 
-// The value that a text begins with: a word, or one in quotes. It goes, and what ends it.
+// Consumes and returns the token or quoted string at the start of `text`.
 std::string take_value(std::string_view& text) {
   std::string out;
   if (!text.starts_with('"')) {
@@ -44,13 +44,12 @@ std::string unescaped(std::string_view text) {
   return out;
 }
 
-// `form-data; name="a"; filename="b.txt"`, with `each(name, value)` for what follows the first
-// word.
+// Calls each(name, value) for the parameters in `form-data; name="a"; filename="b.txt"`.
 template <class Each>
 void read_parameters(std::string_view text, Each each) {
   text.remove_prefix(std::min(text.find(';'), text.size()));
   while (!text.empty()) {
-    text.remove_prefix(1);  // what ended the one before
+    text.remove_prefix(1);  // the separator after the previous parameter
     const size_t equals = text.find_first_of("=;");
     if (equals == text.npos) return;
     const std::string name = lower_case(trimmed(text.substr(0, equals)));
@@ -130,7 +129,7 @@ FormReader::Event FormReader::skip_preamble() {
   return read_delimiter();
 }
 
-// Behind the delimiter: "--" for the last one, or the end of the line.
+// Reads what follows a delimiter: "--" after the last delimiter, or else a line end.
 FormReader::Event FormReader::read_delimiter() {
   if (waiting_.size() < 2) return Event::kWaits;
   if (waiting_.starts_with("--")) {
@@ -168,7 +167,7 @@ FormReader::Event FormReader::read_headers() {
   return Event::kPart;
 }
 
-// All up to the delimiter, or to what may be the beginning of one.
+// Reads content up to the next delimiter, or up to bytes that may begin a delimiter.
 FormReader::Event FormReader::read_content() {
   size_t end = waiting_.find(delimiter_);
   if (end == 0) {

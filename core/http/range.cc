@@ -12,7 +12,7 @@ std::optional<uint64_t> number(std::string_view text) {
   uint64_t value = 0;
   const char* end = text.data() + text.size();
   const auto [rest, error] = std::from_chars(text.data(), end, value);
-  // More than fits is more than there is.
+  // A number that overflows is beyond the end of any object.
   if (error == std::errc::result_out_of_range && rest == end) return UINT64_MAX;
   if (error != std::errc() || rest != end) return std::nullopt;
   return value;
@@ -28,7 +28,7 @@ RangeAnswer parse_range(std::string_view header, uint64_t size) {
   if (dash == text.npos || text.find(',') != text.npos) return {};
   const auto first = number(text.substr(0, dash));
   const auto last = number(text.substr(dash + 1));
-  if (dash == 0) {  // the last so many
+  if (dash == 0) {  // a suffix range: the last N bytes
     if (!last) return {};
     if (*last == 0 || size == 0) return {.range = {}, .unsatisfiable = true};
     const uint64_t length = std::min(*last, size);

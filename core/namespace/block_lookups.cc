@@ -1,4 +1,4 @@
-// The reads of StateMachine that tell where bytes lie.
+// The reads of StateMachine that locate the bytes of files.
 
 #include <algorithm>
 #include <set>
@@ -47,7 +47,7 @@ LocatedBlock located(const Tables& tables, const Extent& extent) {
     out.epoch = block->append->epoch;
     out.ordinal = block->append->ordinal;
   }
-  // When there are too few others, a lost shard may still have the cells that are asked for.
+  // When there are too few healthy shards, a lost shard may still have the cells needed.
   const auto within_reach = std::ranges::count_if(block->shards, [&](const ShardRow& shard) {
     const auto* node = tables.map().find(shard.node);
     return shard.durable && node != nullptr &&
@@ -71,7 +71,7 @@ LocatedBlock located(const Tables& tables, const Extent& extent) {
   return out;
 }
 
-// What the file has of the block, in ranges that each fit a record.
+// The file's ranges of the block, divided so that each fits in one append record.
 std::vector<PackedRange> ranges_in(const FileRow& row, BlockId block) {
   std::set<PackedRange> out;
   for (const Extent& extent : row.extents) {
@@ -126,8 +126,8 @@ Result<> check_known_to_reader(const FileRow& row, bool knows_pieces) {
                                  : "was written in place by a mount");
 }
 
-// A published file is given bytes behind its others, or is cut. While cuts were not counted, the
-// bytes before `end` are named by where they are.
+// The content id of a file, which can only be appended to or truncated. Before truncations were
+// counted (kCutsVersion), the id is derived from the location of the bytes before `end`.
 uint64_t name_of_contents(const Tables& tables, InodeId file, const FileRow& row, uint64_t end) {
   if (tables.settings().settings.cluster_version >= kCutsVersion)
     return contents_at(file, row.cuts);
@@ -207,7 +207,7 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
   const uint64_t room = UINT64_MAX - range.offset;
   const uint64_t end = range.offset + std::min(range.length, room);
   auto extent = first_behind(row->extents, range.offset);
-  // A block that is not sealed begins where the others end: it is behind a range that reaches it.
+  // An unsealed block begins at the end of the sealed blocks; include it if the range gets there.
   if (row->unsealed() && range.offset >= out.length) extent = row->extents.end() - 1;
   for (; extent != row->extents.end(); ++extent) {
     if (extent->length == 0 ? extent->file_offset > end : extent->file_offset >= end) break;

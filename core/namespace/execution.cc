@@ -78,7 +78,7 @@ Result<> check_read_sets(const Transaction& transaction) {
   return {};
 }
 
-// No row of this group need change by a count. The block stays if it has another file by now.
+// Dequeues a counted block, as no local row may have changed. It stays if queued for another file.
 void forget_counted_cut(Tables& tables, const Operation& operation) {
   const auto* counted = std::get_if<CountLiveBytes>(&operation);
   if (counted == nullptr) return;

@@ -1,4 +1,4 @@
-// The reads of StateMachine that mounts ask for.
+// The reads of StateMachine that serve mounts.
 
 #include <algorithm>
 
@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The inode that a query means.
+// The inode that an InodeQuery resolves to.
 struct Inspected {
   InodeFound answer = {};
   // NOLINTBEGIN(readability-redundant-member-init): a refusal leaves these members out
@@ -76,7 +76,7 @@ Result<Inspected> inspect_name(const Tables& tables, const Asker* asker, const I
     row = *tables.file(file);
   }
   InodeStatus status = status_of(file, row);
-  status.links = std::max(status.links, 1U);  // a path into the trash has found it
+  status.links = std::max(status.links, 1U);  // found by a path into the trash
   return Inspected{{.status = std::move(status)}, found.place.parent(), std::move(row)};
 }
 

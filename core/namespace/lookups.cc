@@ -1,4 +1,4 @@
-// The reads of StateMachine that tell of names: stat, list and use.
+// The reads of StateMachine on names: stat, list and use.
 
 #include <algorithm>
 
@@ -20,10 +20,10 @@
 namespace dogfs::metadata {
 namespace {
 
-// Of a listing: all labels, and all paths where things of the trash were.
+// The limit for the labels and the original trash paths in one listing.
 constexpr size_t kExtraBytesMax = limits::kFrameMessageBytesMax / 4;
 
-// Those of these names; how many bytes that leaves.
+// Keeps only the labels with these names, and returns their total size.
 size_t keep_labels(std::vector<Label>& labels, const std::vector<std::string>& names) {
   std::erase_if(labels, [&](const Label& label) { return !std::ranges::count(names, label.name); });
   size_t bytes = 0;
@@ -40,7 +40,7 @@ void put_layout(const LayoutInForce& layout, Attributes& out) {
   out.encryption_key = layout.encryption_key;
 }
 
-// `inherited`: what new files get in the directory that holds the entry, which is at that level.
+// `inherited` is the layout of new files in the entry's directory; the entry is at `level`.
 Attributes attributes_of(const Tables& tables, const DentryRow& entry,
                          const LayoutInForce& inherited, uint32_t level, bool with_status = false) {
   Attributes out{.kind = entry.kind,
@@ -147,7 +147,7 @@ Result<DirectoryUse> StateMachine::use(std::string_view path, const Asker* asker
     return DirectoryUse{.use = use_of(*tables_, *target.entry), .quota = {}};
   }
   Use sum = tables_->use(target.entry->id);
-  sum.plain = sum.links = sum.unfinished = 0;  // the shares of groups do not carry these
+  sum.plain = sum.links = sum.unfinished = 0;  // partial answers of groups omit these
   return DirectoryUse{.use = sum, .quota = tables_->directory(target.entry->id)->quota};
 }
 

@@ -20,7 +20,7 @@ bool is_loopback(std::string_view host) {
           host.find_first_not_of("0123456789.") == host.npos);
 }
 
-// False: the authority is not HOST or HOST:PORT.
+// Returns false if the authority is not HOST or HOST:PORT.
 bool split_authority(Url& url) {
   std::string_view host = url.authority;
   const size_t colon = host.rfind(':');

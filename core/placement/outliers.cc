@@ -63,7 +63,7 @@ bool Outliers::compare_peers(Instant now) {
   return latencies.size() >= kComparedMin;
 }
 
-// For how long the reports have spoken against the verdict; zero while they are too few.
+// How long the reports have contradicted the subject's slow or healthy state; zero if too few.
 Duration Outliers::contrary_for(Record& record, bool contrary) {
   if (!contrary) {
     record.contrary_since.reset();

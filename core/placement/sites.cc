@@ -41,7 +41,7 @@ Sites::Count Sites::count(std::span<const NodeId> servers) const {
 
 std::optional<Exposure> Sites::exposure(std::span<const NodeId> voters,
                                         std::span<const NodeId> servers) const {
-  constexpr size_t kEnough = 3;  // voters, or domains, for a majority to outlast one of them
+  constexpr size_t kEnough = 3;  // voters or domains needed for a majority to survive one loss
   if (voters.size() < kEnough) return std::nullopt;
   const size_t fatal = voters.size() - voters.size() / 2;
   std::map<std::string, size_t> in_zone;

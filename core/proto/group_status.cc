@@ -16,7 +16,7 @@ std::vector<std::string> GroupStatus::voter_names() const {
 std::string GroupStatus::leader_name() const {
   if (!available) return "";
   const auto voter = std::ranges::find(voters, leader, &GroupVoter::node);
-  // A leader that a move takes out leads until the move is committed.
+  // A leader that a move removes from the voters keeps leading until the move is committed.
   return voter == voters.end() ? fmt::format("node {}", leader.value) : voter->name;
 }
 

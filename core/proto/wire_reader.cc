@@ -17,8 +17,8 @@ uint32_t tag_of(int number, WireType type) {
   return static_cast<uint32_t>(number) << kTypeBits | static_cast<uint32_t>(type);
 }
 
-// Takes fields off the front of bytes; each call is false, and the bytes are of no more use, when
-// there is no such thing.
+// Consumes fields from the front of the input. Each method returns false for malformed input, after
+// which the scanner must not be used.
 class Scanner {
  public:
   explicit Scanner(std::string_view in) : in_(in) {}
@@ -62,7 +62,7 @@ class Scanner {
     out = static_cast<uint32_t>(raw);
     return out >> kTypeBits != 0;
   }
-  // The value of a field, whatever it is.
+  // Skips the value of a field of any wire type.
   bool skip(uint32_t tag, int depth) {
     uint64_t number = 0;
     std::string_view bytes;
@@ -139,7 +139,7 @@ bool WireReader::descend() {
 void WireReader::refuse(Error error) {
   const bool malformed = error.is(Code::kCorrupt);
   if (structure_only_ && !malformed) return;
-  // What a later build means comes before what it says wrongly in the eyes of this one.
+  // kUnsupported wins over an invalid value, which may be valid in a later build.
   const bool stays =
       error_ && !malformed && (!error.is(Code::kUnsupported) || error_->is(Code::kCorrupt));
   if (!stays) error_ = std::move(error);
@@ -214,7 +214,7 @@ std::optional<std::string_view> WireReader::last_text(int number) const {
   return std::nullopt;
 }
 
-// Protobuf packs lists of numbers, and reads such as are not packed.
+// Accepts packed and unpacked lists of numbers, as protobuf does.
 std::vector<uint64_t> WireReader::numbers(int number, std::string_view name, WireType type,
                                           size_t most) {
   std::vector<uint64_t> out;

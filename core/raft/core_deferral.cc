@@ -1,4 +1,4 @@
-// Deferral (README.md): while few entries are under way, only the quickest quorum gets each entry
+// Deferral (README.md): while few entries are in flight, only the quickest quorum gets each entry
 // at once. This only delays messages, so no rule of safety depends on it.
 
 #include <algorithm>
@@ -8,7 +8,7 @@
 namespace dogfs::raft {
 namespace {
 
-// With more entries under way, they share messages and syncs anyway.
+// With more entries in flight, they share messages and syncs anyway.
 constexpr uint64_t kFewEntries = 4;
 // Followers write and apply the deferred entries in one go, which must not hold them up.
 constexpr uint64_t kDeferredEntriesMax = 64;
@@ -16,7 +16,7 @@ constexpr size_t kDeferredBytesMax = 256 * limits::kKiB;
 
 }  // namespace
 
-// After entries of so many bytes were appended, and before they are sent.
+// Call it after entries of `bytes` bytes were appended, and before they are sent.
 void Core::defer_if_few(size_t bytes) {
   Leader& leader = leading();
   const uint64_t last = log_.last().index.value;
@@ -28,7 +28,7 @@ void Core::defer_if_few(size_t bytes) {
   leader.deferral = deferral;
 }
 
-// All followers compete for the next commit.
+// Sends the deferred entries, so that all followers compete again for the quickest quorum.
 void Core::end_deferral() {
   Leader& leader = leading();
   leader.quickest.clear();
@@ -37,7 +37,7 @@ void Core::end_deferral() {
   send_appends();
 }
 
-// After the commit index has advanced. If the own disk was slower than all, no voter is left out.
+// Runs after a commit. If the leader's disk was slower than all followers, no voter is deferred.
 void Core::note_quickest() {
   Leader& leader = leading();
   leader.quickest.clear();

@@ -1,5 +1,5 @@
-// What follows from the network between the members: timeouts, and how much a leader sends at once
-// (README.md, "Timeouts" and "Narrow links"). No rule of safety depends on any of it.
+// The parts of Raft that depend on the network between the members: timeouts, and how much a leader
+// sends at once (README.md, "Timeouts" and "Narrow links"). No rule of safety depends on any of it.
 
 #include <algorithm>
 

@@ -13,10 +13,10 @@ constexpr uint64_t kRoundTripsAwaited = 5;
 constexpr uint64_t kRoundTripsAwaitedMax = 8;
 constexpr uint64_t kDoublingsMax = 5;
 constexpr uint64_t kShortTermTimeouts = 10;
-// These two count shortest timeouts.
+// Both constants are in units of the minimum election timeout.
 constexpr uint64_t kPatienceMax = 50;
 constexpr uint64_t kPatienceHalvesAfter = 50;
-// A remembered delay loses a quarter in so many ticks.
+// A remembered delay loses a quarter in this many ticks.
 constexpr uint64_t kDelayDecaysAfter = 100;
 
 }  // namespace

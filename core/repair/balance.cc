@@ -87,15 +87,15 @@ std::optional<Target> Balance::move_for(const BlockRow& row) {
   return level(row);
 }
 
-// Out of the zone that has most of the block's shards, if another one would have fewer even then.
-// As for a repair, a server that is nearly full will do. So will a slow one, as in placement, if
-// the block gets safer only with it.
+// Moves a shard out of the zone with the most shards of the block, if another zone would still have
+// fewer. As in repair, a nearly full server is acceptable. So is a slow server, as in placement, if
+// only that server makes the block safer.
 std::optional<Target> Balance::spread(const BlockRow& row) {
   const uint32_t most = std::ranges::max(in_zone_);
   if (most < 2 || MUTANT("M22")) return std::nullopt;
   const auto from = std::ranges::find_if(
       holders_, [&](const Server* holder) { return in_zone_[holder->zone] == most; });
-  Server* to = nullptr;  // the emptiest in the zones with fewest of them
+  Server* to = nullptr;  // the emptiest server in the zones with the fewest shards
   for (const size_t place : emptiest_) {
     Server& server = servers_[place];
     if (in_zone_[server.zone] + 2 > most || std::ranges::count(holders_, &server) > 0) continue;
@@ -109,7 +109,7 @@ std::optional<Target> Balance::spread(const BlockRow& row) {
   return Target{static_cast<uint32_t>(from - holders_.begin()), to->id};
 }
 
-// Whether the block can lie on the live servers with fewer than `most` shards in each zone.
+// Whether the block fits on the live servers with fewer than `most` shards in each zone.
 bool Balance::fits_below(uint32_t most) const {
   std::vector<uint32_t> taken(in_zone_.size());
   size_t places = 0;
@@ -117,8 +117,9 @@ bool Balance::fits_below(uint32_t most) const {
   return places >= holders_.size();
 }
 
-// From the fullest server of the block that another can relieve. The fullest of all may lie in a
-// zone that has no emptier server, and the block's spread may keep the shard in that zone.
+// Moves a shard off the fullest server of the block that another can relieve. The fullest of all
+// may be in a zone that has no emptier server, and the block's spread may keep the shard in that
+// zone.
 std::optional<Target> Balance::level(const BlockRow& row) {
   if (apart_permille_ == 0) return std::nullopt;
   fullest_.resize(holders_.size());
@@ -131,7 +132,7 @@ std::optional<Target> Balance::level(const BlockRow& row) {
   return std::nullopt;
 }
 
-// To the emptiest server that can take the shard.
+// Moves the shard to the emptiest server that can take it.
 std::optional<Target> Balance::relieve(const BlockRow& row, uint32_t index) {
   Server& from = *holders_[index];
   for (const size_t place : emptiest_) {
@@ -147,7 +148,7 @@ std::optional<Target> Balance::relieve(const BlockRow& row, uint32_t index) {
   return std::nullopt;
 }
 
-// The move would call for its own reverse. Each move that does not lowers the sum of used² /
+// Whether the move would trigger the reverse move. Every other move lowers the sum of used² /
 // capacity over the servers, so moves come to an end.
 bool Balance::overshoots(const Server& from, const Server& to, uint64_t bytes) const {
   const uint64_t left = from.space.used_bytes - std::min(from.space.used_bytes, bytes);

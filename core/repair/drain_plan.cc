@@ -12,7 +12,7 @@ namespace {
 using metadata::BlockRow;
 using placement::NodeState;
 
-constexpr uint64_t kBytesBesideShard = 4096;  // its footer, and the rest of its last page
+constexpr uint64_t kBytesBesideShard = 4096;  // a shard's footer, and the rest of its last page
 
 }  // namespace
 

@@ -28,13 +28,13 @@ bool holds_bytes(const BlockRow& row) {
   return row.unsealed() && row.append && row.append->begun;
 }
 
-// With these the block would have as many shards as it takes to read it, or there are none.
+// The damaged shards on live servers, if they could make the block readable; otherwise empty.
 std::vector<uint32_t> salvageable(const BlockRow& row, const ClusterMap& map, int margin) {
   std::vector<uint32_t> damaged;
   for (uint32_t i = 0; i < row.shards.size(); ++i)
     if (row.shards[i].lost && state_of(map, row.shards[i].node) == NodeState::kLive)
       damaged.push_back(i);
-  // A stripe with a damaged cell needs one shard more than that.
+  // A stripe with a damaged cell needs one shard more than the minimum for a read.
   if (margin + std::ssize(damaged) < 1) damaged.clear();
   return damaged;
 }
@@ -79,7 +79,7 @@ Need need_of(const BlockRow& row, const ClusterMap& map, const Silence& silence)
   need.margin = readable - needed_of(row);
   need.lacks = readable < std::ssize(row.shards) || is_narrow(row);
   need.lost = need.margin + silent < 0;
-  // The next loss would be one too many.
+  // Without redundancy, do not wait for absent servers: one more loss makes the block unreadable.
   if (need.margin <= 0 && !MUTANT("M165"))
     need.rebuild.insert(need.rebuild.end(), unhurried.begin(), unhurried.end());
   if (need.margin < 0 || row.has_log()) {
@@ -126,8 +126,7 @@ std::vector<Target> targets_for(const BlockRow& row, const Need& need, const Clu
                                 uint32_t attempt, const placement::Planned* planned) {
   std::vector<uint32_t> shards = need.rebuild.empty() ? need.move : need.rebuild;
   std::vector<Target> targets;
-  // The file of a shard that was found damaged is replaced, where its server still is and is not
-  // slow.
+  // A damaged shard is rebuilt on the same server, if that server is still present and not slow.
   std::erase_if(shards, [&](uint32_t index) {
     const ShardRow& shard = row.shards[index];
     const bool stays = !shard.durable && shard.node && attempt == 0 &&
@@ -147,15 +146,15 @@ std::vector<Target> targets_for(const BlockRow& row, const Need& need, const Clu
                            .use = placement::RoomUse::kRepair};
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const bool goes = std::ranges::find(shards, i) != shards.end();
-    // One that is to be replaced leaves its zone free, and its server takes no part.
+    // A shard that is being replaced does not count for its zone.
     if (row.shards[i].node && !goes) choice.exclude.push_back(row.shards[i].node);
   }
   choice.seed = block.value ^ row.placement_version.value << 40 ^ uint64_t { attempt } << 52;
   // Planted bug M22: any server will do.
   const auto chosen =
       MUTANT("M22") ? placement::FirstHealthy().choose(map, choice) : strategy.choose(map, choice);
-  // A server that is chosen and has a damaged shard of the block gets that very shard: the log
-  // takes no second one for it.
+  // A chosen server that has a damaged shard of the block gets that same shard, because the state
+  // machine refuses two shards on one server.
   for (size_t i = 0; i < chosen.size(); ++i) {
     const auto own = std::ranges::find(shards, chosen[i],
                                        [&](uint32_t index) { return row.shards[index].node; });

@@ -16,7 +16,7 @@ BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
   if (after >= last) return {};
   const auto& all = state.tables().local().tree();
   const BlockId first = after;
-  size_t others = 0;  // one after the other that are of no block
+  size_t others = 0;  // consecutive rows that are not block rows
   for (auto at = all.seek(metadata::key::block(BlockId(after.value + 1))); at.valid();) {
     const auto key = metadata::key::parse(at.key());
     CHECK(key.has_value(), "a row has a key that is none");
@@ -31,7 +31,7 @@ BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
       // Mutant M4511: repair skips held blocks.
       if (row->held_since == 0 || !MUTANT("M4511")) visit(id, *row);
     } else if (++others > kOthersMax && key->tag > metadata::Tag::kBlock && id.value < UINT64_MAX) {
-      at = all.seek(metadata::key::block(BlockId(id.value + 1)));  // a large directory, for one
+      at = all.seek(metadata::key::block(BlockId(id.value + 1)));  // skips, say, a large directory
       others = 0;
       continue;
     }

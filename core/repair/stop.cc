@@ -13,7 +13,7 @@ using placement::ClusterMap;
 using placement::NodeKind;
 using placement::NodeState;
 
-// Of the replicas of a log a majority has to be there; of sealed blocks need_of() knows.
+// An open append log needs a majority of its replicas. need_of() handles sealed blocks.
 int margin_of(const BlockRow& row, const ClusterMap& map, const Silence& silence) {
   if (!row.unsealed()) return need_of(row, map, silence).margin;
   int there = 0;

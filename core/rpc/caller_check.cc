@@ -28,7 +28,7 @@ void CallerCheck::audit_login() {
     audit_refusal("login", "unknown access key, wrong secret or disabled user");
 }
 
-// A key that the cluster does not know has no name, and is told by its first bytes.
+// A key that the cluster does not know has no name, and is identified by its first bytes.
 void CallerCheck::audit_refusal(std::string_view action, std::string_view detail) {
   constexpr size_t kShownBytes = 8;
   Telemetry* const telemetry = env_.telemetry();

@@ -16,7 +16,7 @@ constexpr size_t kSliceMin = 8;
 constexpr size_t kSliceMax = 256;
 constexpr Duration kOverloadIsReportedFor = 15s;
 
-// Where the cluster asks for proofs, a caller's word is not enough.
+// In a cluster that requires authentication, a caller's claim to be a server is not enough.
 bool is_server(const Peer& peer) {
   const trust::Role role = peer.principal.role;
   if (role == trust::Role::kUnchecked) return peer.identity.node.value != 0;

@@ -19,7 +19,7 @@ constexpr std::string_view kGrantHeader = "x-amz-grant-";
 struct PermissionName {
   Permission permission;
   std::string_view name;    // in XML
-  std::string_view header;  // behind x-amz-grant-
+  std::string_view header;  // the suffix after x-amz-grant-
 };
 constexpr std::array kPermissions = {
     PermissionName{Permission::kRead, "READ", "read"},
@@ -204,7 +204,7 @@ Result<Acl> read_acl(std::string_view xml) {
   return out;
 }
 
-// Groups come first, as S3 has them.
+// Groups come first, as in S3.
 XmlWriter acl_document(const Acl& acl) {
   const auto is_group = [](const Grant& grant) {
     return grant.grantee == kEverybody || grant.grantee == kEveryUser;

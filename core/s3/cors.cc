@@ -28,7 +28,7 @@ bool fits(std::string_view pattern, std::string_view text) {
   return text.size() + 1 >= pattern.size() && text.starts_with(before) && text.ends_with(behind);
 }
 
-// In lower case. Nothing: they are more than a request may have.
+// The header names in lower case, or nothing if there are more than a request may have.
 std::optional<std::vector<std::string>> asked_header_names(std::string_view names) {
   std::vector<std::string> out;
   while (!names.empty()) {

@@ -19,7 +19,7 @@ constexpr std::string_view kAlgorithmSuffix = "-customer-algorithm";
 constexpr std::string_view kKeySuffix = "-customer-key";
 constexpr std::string_view kKeyMd5Suffix = "-customer-key-md5";
 constexpr size_t kCustomerKeyBytes = 32;
-constexpr size_t kKeyIdBytesMax = 2048;  // as KMS has it
+constexpr size_t kKeyIdBytesMax = 2048;  // the same limit as in AWS KMS
 
 std::string header_with(std::string_view prefix, std::string_view suffix) {
   return fmt::format("{}{}", prefix, suffix);

@@ -1,4 +1,4 @@
-// The document of a lifecycle, read and checked.
+// Parses and validates a bucket's lifecycle configuration.
 
 #include <algorithm>
 #include <set>
@@ -23,7 +23,7 @@ struct DocumentText final : pugi::xml_writer {
   std::string text;
 };
 
-// Only these elements, and no text beside them. Only rules and tags may be there twice.
+// Allows only the `known` child elements, and no text. Only rules and tags may be repeated.
 Result<> check_elements(const pugi::xml_node& node, std::initializer_list<std::string_view> known) {
   std::set<std::string_view> seen;
   for (const pugi::xml_node& one : node.children()) {
@@ -47,7 +47,7 @@ Result<> read_count(const pugi::xml_node& node, std::string_view name,
   return refuse(ErrorCode::kInvalidArgument, "{} must be a positive number", name);
 }
 
-// Adds to what the rule has: all conditions must hold.
+// Adds the filter's conditions to the rule. All of them must hold.
 Result<> read_conditions(const pugi::xml_node& node, LifecycleRule& rule) {
   if (const pugi::xml_node prefix = xml::child(node, "Prefix")) {
     const bool plain = prefix.first_child() == prefix.last_child() &&

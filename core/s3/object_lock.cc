@@ -9,7 +9,7 @@ namespace {
 
 using metadata::RetentionMode;
 
-constexpr int64_t kRetentionYearsMax = 100;  // as S3 has it
+constexpr int64_t kRetentionYearsMax = 100;  // the same limit as in S3
 constexpr int64_t kDaysOfYear = 365;
 
 Result<metadata::RetentionRequest> retention_until(RetentionMode mode, std::string_view date,

@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kKeysMax = 1000;
 constexpr uint32_t kPartsMax = 10'000;
-constexpr size_t kTagNameMax = 128;  // characters, as of the value below
+constexpr size_t kTagNameMax = 128;  // in characters, like the limit for values
 constexpr size_t kTagValueMax = 256;
 
 std::string unquoted(std::string text) {

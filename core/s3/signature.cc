@@ -11,7 +11,7 @@ namespace dogfs::s3 {
 namespace {
 
 constexpr std::string_view kAlgorithm = "AWS4-HMAC-SHA256";
-constexpr int64_t kSkewMax = int64_t{15} * 60;  // seconds, as S3 has it
+constexpr int64_t kSkewMax = int64_t{15} * 60;  // seconds, the same limit as in S3
 constexpr uint64_t kExpiresMax = uint64_t{7} * 86'400;
 constexpr std::string_view kUnsigned = "UNSIGNED-PAYLOAD";
 
@@ -103,7 +103,7 @@ Result<> read_query(const SignedRequest& request, Authorization& out) {
   return read_credential(get("X-Amz-Credential"), request.service, out);
 }
 
-// Each name and value encoded, sorted; without the signature itself.
+// The query with names and values encoded and sorted, and without the signature itself.
 std::string canonical_query(std::string_view text) {
   std::vector<std::pair<std::string, std::string>> items;
   for (const auto& [name, value] : http::parse_query(text).value_or(http::Query()))
@@ -118,7 +118,7 @@ std::string canonical_query(std::string_view text) {
   return out;
 }
 
-// One space for several, none at the ends.
+// Collapses runs of spaces, and trims both ends.
 std::string squeezed(std::string_view text) {
   std::string out;
   for (const char c : http::trimmed(text))
@@ -143,7 +143,7 @@ std::string join(const std::vector<std::string>& names) {
   return out;
 }
 
-// Who changes a header that was not signed changes the request: S3 wants all of its own signed.
+// Anybody could alter an unsigned header, so S3 requires all of its own headers to be signed.
 Result<> check_signed_headers(const SignedRequest& request, const Authorization& authorization) {
   const auto& names = authorization.signed_headers;
   const auto is_signed = [&](std::string_view name) { return std::ranges::count(names, name) > 0; };

@@ -13,11 +13,11 @@ namespace dogfs::s3::xml {
 
 namespace {
 
-// XML has no such character, and pugixml would end a text there: "a&#0;b" would name the key "a".
+// XML has no NUL character, and pugixml would end a text there: "a&#0;b" would name the key "a".
 bool has_null_character(std::string_view xml) {
   for (size_t at = xml.find("&#"); at != std::string_view::npos; at = xml.find("&#", at + 1)) {
     const bool hex = xml.substr(at + 2).starts_with('x');
-    uint32_t code = 0;  // also of one so large that it would wrap
+    uint32_t code = 0;  // stays 0 if the number overflows
     const auto read =
         std::from_chars(xml.data() + at + 2 + hex, xml.data() + xml.size(), code, hex ? 16 : 10);
     if (read.ec != std::errc::invalid_argument && code == 0) return true;
@@ -37,7 +37,7 @@ std::unexpected<Error> malformed(std::string_view why) {
 
 std::string_view local_name(const pugi::xml_node& node) { return without_prefix(node.name()); }
 
-// What has no element of that name gives an empty node.
+// Returns an empty node if there is no child of that name.
 pugi::xml_node child(const pugi::xml_node& node, std::string_view name) {
   for (const pugi::xml_node& one : node.children())
     if (local_name(one) == name) return one;
@@ -45,7 +45,7 @@ pugi::xml_node child(const pugi::xml_node& node, std::string_view name) {
 }
 
 std::string text_of(const pugi::xml_node& node, std::string_view name) {
-  std::string text;  // comments and CDATA cut it into pieces
+  std::string text;  // comments and CDATA sections split the text into several nodes
   for (const pugi::xml_node& piece : child(node, name).children()) text += piece.value();
   return text;
 }

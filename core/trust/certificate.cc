@@ -20,7 +20,7 @@ namespace {
 using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
 
 constexpr std::string_view kFingerprintPrefix = "sha256:";
-// What stands before an Ed25519 key in a SubjectPublicKeyInfo (RFC 8410, section 10.1).
+// The bytes before an Ed25519 key in a SubjectPublicKeyInfo (RFC 8410, section 10.1).
 constexpr std::string_view kKeyInfoHead{"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00", 12};
 constexpr size_t kCommonNameMax = 64;  // RFC 5280, ub-common-name
 
@@ -45,7 +45,7 @@ void add_extension(X509* certificate, int kind, const char* value) {
   X509_EXTENSION_free(extension);
 }
 
-// All but the subject's name and the signature.
+// Builds a certificate that still lacks the subject's name and the signature.
 Certificate draft(const crypto::Key& issuer, const crypto::Key& key, bool authority) {
   Certificate made(X509_new(), X509_free);
   X509* const certificate = made.get();
@@ -125,7 +125,7 @@ Result<Principal> server_of(const Parsed& parsed) {
   return server;
 }
 
-// All that is asked of a certificate.
+// The parsed fields of a certificate that the checks need.
 struct Facts {
   crypto::Key key;
   bool authority = false;
@@ -137,7 +137,7 @@ struct Facts {
 // verify each, so the facts are kept. They follow from the bytes alone, and hold no secret.
 Result<std::shared_ptr<Facts>> facts_of(std::string_view der) {
   constexpr size_t kKeptMax = 1024;
-  constexpr size_t kKeptBytesMax = 2048;  // of each
+  constexpr size_t kKeptBytesMax = 2048;  // the largest certificate that is cached
   thread_local std::map<std::string, std::shared_ptr<Facts>, std::less<>> kept;
   if (const auto found = kept.find(der); found != kept.end()) return found->second;
   TRY(parsed, parse(der));

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kNewToken = "make a new token with: dogfs admin token create";
 
-// It wraps one seed and no other, so the nonce may be zero.
+// The derived key wraps only one seed, so the nonce may be zero.
 crypto::Key wrapping_key(const crypto::Key& secret, const crypto::Key& authority) {
   return crypto::derive(crypto::view(secret), "DogFS authority", crypto::view(authority));
 }
@@ -130,7 +130,7 @@ void retire_authorities(State& state) {
     state.authorities[i].retired = true;
     state.authorities[i].wrapped_seed.clear();
   }
-  state.tokens.clear();  // they lead a server to believe the old authority
+  state.tokens.clear();  // old tokens would make a server trust the old authority
   std::erase_if(state.servers, [last = newest(state)](const auto& server) {
     return server.second.authority < last;
   });
@@ -178,7 +178,7 @@ Result<void> renew(State& state, const crypto::Key& key, const crypto::Key& next
   ServerKey server = known->second;
   for (auto& [other_key, other] : state.servers) {
     if (other.node != server.node || other.standing != Standing::kIssued || !other.renew) continue;
-    if (other_key == next) return {};  // the reply was lost
+    if (other_key == next) return {};  // a retry after a lost reply
     other.standing = Standing::kRevoked;
   }
   server.authority = newest(state);
@@ -202,7 +202,7 @@ Result<void> check_claim(const State& state, const Principal& server, NodeId nod
 Result<void> confirm(State& state, const Principal& server, NodeId node, std::string name) {
   const crypto::Key key = server.key.value_or(crypto::Key{});
   if (!state.servers.contains(key)) {
-    // Which of several authorities signed it is not known here, so it is renewed.
+    // Which of several authorities signed the key is not known here, so it is renewed.
     const auto oldest = std::ranges::find(state.authorities, false, &Authority::retired);
     TRY_VOID(pin(state, key,
                  {.role = server.role,

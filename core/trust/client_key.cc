@@ -7,7 +7,7 @@
 namespace dogfs::trust {
 namespace {
 
-// TLS 1.3 signs only texts that begin with blanks, so neither can pass for the other.
+// TLS 1.3 signs only texts that begin with blanks, so an endorsement cannot pass for a handshake.
 std::string endorsed_text(const Fingerprint& authority) {
   return std::string("DogFS: this key believes the authority ").append(crypto::view(authority));
 }

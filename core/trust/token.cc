@@ -17,14 +17,14 @@ std::string check_of(std::string_view prefix, std::string_view body) {
   return std::string(Sha256::of(std::string(prefix).append(body)).view().substr(0, kCheckBytes));
 }
 
-// Without what an editor, a shell or a mail program puts around it, or into it.
+// Strips the characters that an editor, a shell or a mail program adds to a token.
 Result<std::string> bare(std::string_view text) {
   TRY(lines, saved_lines(text));
   std::string letters;
   for (const SavedLine& line : lines)
     letters += without_comment(line.text.substr(0, line.text.find('#')));
   std::erase_if(letters, [](char c) { return std::string_view(" \t\r\n\"'").contains(c); });
-  return letters.substr(letters.rfind('=') + 1);  // behind the name of a variable
+  return letters.substr(letters.rfind('=') + 1);  // skips a "NAME=" prefix
 }
 
 }  // namespace

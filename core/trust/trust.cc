@@ -13,7 +13,7 @@ constexpr size_t kVerifiedChainsMax = 4096;
 constexpr size_t kUnprovenHostsMax = 256;
 constexpr size_t kRefusalsMax = 256;
 constexpr Duration kSameRefusalWithin = 5s;
-// In place of an endorsement. It is not signed, because it only chooses between two errors.
+// Sent instead of an endorsement while users may be missing. Unsigned: it only selects an error.
 constexpr std::string_view kUsersLag = "?";
 
 }  // namespace
@@ -169,7 +169,7 @@ bool Trust::is_new_refusal(std::string refusal, Instant now) {
   return refusals_.emplace(std::move(refusal), now).second;
 }
 
-// --- Of a server ---
+// --- Servers only ---
 
 void Trust::replace(ServerCredentials credentials) {
   if (credentials.seed != credentials_.seed || credentials.chain != credentials_.chain)

@@ -12,7 +12,7 @@ constexpr uint32_t kFourth = 4;
 constexpr uint32_t kSixth = 6;
 constexpr uint32_t kEighth = 8;
 
-// What an old kind of operation may say since.
+// The cluster version that an operation needs because of fields that were added to it later.
 struct FieldVersion {
   uint32_t operator()(const MakeDirectory& op) const { return op.implied ? kEighth : kFirst; }
   uint32_t operator()(const Rename& op) const {

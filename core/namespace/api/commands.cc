@@ -9,7 +9,7 @@ enum class Sender : uint8_t { kSession, kLeader, kAnybody };
 enum class Room : uint8_t { kStores, kFrees };
 enum class Import : uint8_t { kAlways, kServing };
 
-// What the table says of an operation.
+// An operation's properties from operations/table.def.
 struct Traits {
   std::string_view name;
   uint32_t version = 0;

@@ -1,4 +1,4 @@
-// Alone in its file: a test links a build of an earlier version with another one in its place.
+// This function has its own file, so that a test can replace it to imitate an earlier build.
 #include "core/namespace/api/cluster_version.h"
 
 namespace dogfs::metadata {

@@ -91,7 +91,7 @@ class AloneGuard final : public RowGuard {
   }
   void give_out(uint64_t, Tag) override {}
 
-  // All growth is paid for, also growth that no quota may refuse.
+  // All growth is charged to the quota credits, even growth that no quota may refuse.
   void spend_credits(Tables& tables) const {
     for (const auto& [directory, before] : uses_before_)
       if (!spend_credit(tables, directory,
@@ -131,7 +131,7 @@ class AloneGuard final : public RowGuard {
     return is_name_key(key) ? tables_.unguarded().shared(InodeId(key.id)) : nullptr;
   }
 
-  // No other group holds the row.
+  // Whether no other group holds the row.
   bool is_own(const key::Parsed& key) const {
     const SharedDirectory* shared = mark_of(key);
     if (key.tag == Tag::kShared || is_everywhere(key, shared)) return false;
@@ -177,7 +177,7 @@ class AloneGuard final : public RowGuard {
   bool at_home_ = false;  // the operation has used a row that only this group has
   std::vector<std::string> own_names_;
   bool counted_locked_ = false;
-  std::map<InodeId, Use> uses_before_;  // of the directories that lend
+  std::map<InodeId, Use> uses_before_;  // for directories with quota credits
   std::map<std::string, Before> undo_;
 };
 

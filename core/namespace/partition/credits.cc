@@ -47,7 +47,7 @@ std::vector<GroupId> other_borrowers(const Sources& sources, InodeId directory, 
   return groups;
 }
 
-// `in_need`: this group has run out of credit, and gets half of the room beside its even share.
+// `in_need`: this group has run out of credit, and gets half the free quota plus its even share.
 void lend(JointView& view, InodeId directory, bool in_need) {
   Tables& tables = view.tables();
   const SlotRange scope = tables.unguarded().shared(directory)->scope;

@@ -215,7 +215,8 @@ class Distributor {
     for (const auto& [group, participant] : participants) add_for(change, locks, *participant);
   }
 
-  // Each group that gets writes hears which sums change, and hides only those from its readers.
+  // Each group that gets writes is told which usage totals change, and hides only those from its
+  // readers.
   void lock_intents() {
     std::map<uint16_t, SlotRange> asked;
     for (const Want& want : wants_) asked.emplace(want.slots.first, want.slots);
@@ -272,7 +273,7 @@ class Distributor {
   std::vector<KeyInterval> locks_of_settings() const {
     const SettingsRow& before = sources_.own().settings();
     const KeyInterval row = KeyInterval::of(key::settings());
-    // The upgrade to that version locks both keys, or the next change could overtake its outcome.
+    // The upgrade to kAgingVersion locks both keys, or the next change could overtake its outcome.
     if (tables_.settings().settings.cluster_version < kAgingVersion) return {row};
     const KeyInterval tunables = KeyInterval::of(key::tunables());
     // Mutant M5705: every change of the settings stops all writes until its outcome.
@@ -280,7 +281,7 @@ class Distributor {
     return {tunables};
   }
 
-  // The log entry chooses the index in such a name, so all names with its clock are locked.
+  // The log entry chooses the index in a new trash name, so all names with its clock are locked.
   bool is_new_in_trash(const key::Parsed& key, const Change& change) const {
     const SharedDirectory* mark =
         key.tag == Tag::kDentry ? tables_.unguarded().shared(InodeId(key.id)) : nullptr;

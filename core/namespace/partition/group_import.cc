@@ -99,7 +99,7 @@ Response import_step(Tables& tables, const EntryContext& entry, const ImportRows
   return Done{};
 }
 
-// The operations stop the server where a name or a parent leads to no row.
+// Checks for dangling references, because operations abort if a name or a parent has no row.
 bool leads_to_rows(const Tables& tables, const key::Parsed& key, std::string_view value) {
   const auto has = [&](InodeId directory) {
     return tables.local().tree().find(key::directory(directory));

@@ -102,17 +102,18 @@ std::vector<Want> JointView::wants_for(const key::Parsed& key, Slot owner) {
               {SlotRange::of(slot_of(file.file)), Want::Kind::kRows, KeyInterval::of(row)});
     }
   } else if (key.tag == Tag::kSlot) {
-    out.push_back({slots, Want::Kind::kWrite, out.front().keys});  // counters are read to be raised
+    // A counter is read only to be raised.
+    out.push_back({slots, Want::Kind::kWrite, out.front().keys});
     if (shares_work(sources_.own())) out.push_back(want_intent(slots, {}));
   } else if (key.tag == Tag::kBlock || key.tag == Tag::kReferrer) {
-    // A block brings only its first referrers along.
+    // A block's read set includes only its first referrers.
     const auto want = [&key](BlockId block) -> Want {
       if (key.tag == Tag::kBlock) return want_block(block);
       return {SlotRange::of(slot_of(block)), Want::Kind::kRows,
               KeyInterval::of(key::referrer(block, key::file_of(key.tail)))};
     };
     out.push_back(want(BlockId(key.id)));
-    // Only read_ahead() goes on after a missing block, and it comes to the neighbours by itself.
+    // Only read_ahead() continues after a missing block, and it requests the neighbours itself.
     if (std::exchange(has_missed_block_, true)) return out;
     // Files lose their blocks from the end, and are read from the front.
     const auto at = std::ranges::find(blocks_of_files_, BlockId(key.id)) - blocks_of_files_.begin();

@@ -60,7 +60,7 @@ std::optional<InodeId> directory_at(const Tables& tables, std::string_view path)
   return entry->id;
 }
 
-// The group that owns the directory's names goes first: it may have all that lies below.
+// Ask the group that owns the directory's names first: it may hold the whole subtree.
 Spread spread_below(const Tables& tables, InodeId directory) {
   tables.directory(directory);
   const SharedDirectory* mark = tables.unguarded().shared(directory);

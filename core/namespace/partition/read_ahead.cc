@@ -11,7 +11,7 @@ namespace dogfs::metadata {
 
 namespace {
 
-// The sums of the shared directories that a removal step is about to drop.
+// Prefetches the usage totals of the shared directories that a removal step is about to drop.
 void read_ahead_of_sweep(const Tables& view, uint32_t limit) {
   Hindrance all;
   for (auto above = view.local().next_directory_to_sweep({}); above && limit > 0;

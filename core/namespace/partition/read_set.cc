@@ -18,8 +18,8 @@ constexpr size_t kBlockAndReferrers = 3;
 constexpr size_t kBlocksAhead = 64;
 constexpr size_t kBytesAheadMax = 256 * limits::kKiB;
 constexpr int kLevelsAhead = 8;
-constexpr size_t kChainRows = 2;         // the one name, and room to see that no other follows
-constexpr size_t kChainStepsMax = 1024;  // of all chains in one claim
+constexpr size_t kChainRows = 2;         // one name, plus a row to prove that it is the only name
+constexpr size_t kChainStepsMax = 1024;  // total over all chains of one lock set
 
 class ClaimPlanner {
  public:

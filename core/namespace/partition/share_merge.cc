@@ -58,7 +58,7 @@ ShareMerge::Ask ShareMerge::ask(size_t source, size_t limit) {
 }
 
 // The page is complete when it is full, no source can have an item within it, and it is known
-// whether an item follows. Otherwise the sources are asked whose next items may be on the page.
+// whether an item follows. Otherwise ask the groups whose next items may be on the page.
 std::vector<ShareMerge::Ask> ShareMerge::next() {
   std::vector<Ask> asks;
   if (!std::exchange(begun_, true)) {

@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A folder with more keys in one group is listed only when its turn has come.
+// A folder with more keys than this in one group is listed only when the merge reaches it.
 constexpr uint64_t kKeysOfSmallFolder = 32;
 
 class OwnKeys {
@@ -48,7 +48,7 @@ class OwnKeys {
   }
 
  private:
-  // False: the page is full.
+  // Returns false if the page is full.
   bool add(const KeyWalk::Candidate& found) {
     const KeyHome& home = found.home;
     if (query_.versions && !page_.common_prefix(found.key) && names_shared_directory(home)) {
@@ -67,14 +67,14 @@ class OwnKeys {
     return has_room;
   }
 
-  // The current version then lies in that directory, and the others beside the name.
+  // If the key names a shared directory, its current version is inside, and the others beside it.
   bool names_shared_directory(const KeyHome& home) const {
     const auto entry = tables_.dentry(home.directory, home.name);
     return entry && tables_.local().is_shared_directory(*entry);
   }
 
-  // Whether the directory lies in the large folder that this share lists whole. Another large
-  // folder sets ShareNotes::ahead.
+  // Whether the directory is in the large folder that this partial answer lists whole. Another
+  // large folder sets ShareNotes::ahead.
   bool follows(InodeId directory) {
     if (directory == followed_directory_) return true;
     const InodeId folder = folder_of(directory);
@@ -90,7 +90,7 @@ class OwnKeys {
     return true;
   }
 
-  // The highest directory above whose keys lie together in this group; 0: the keys are striped.
+  // The highest ancestor whose keys are all in this group; 0 if the keys are striped.
   InodeId folder_of(InodeId directory) const {
     if (const SharedDirectory* mark = tables_.unguarded().shared(directory))
       return mark->naming == Naming::kAtHome ? directory : InodeId();
@@ -108,7 +108,7 @@ class OwnKeys {
   const size_t usual_;
   bool may_follow_;
   InodeId followed_;
-  InodeId followed_directory_;  // the last that was found to lie in it
+  InodeId followed_directory_;  // the last directory found inside the followed folder
   size_t taken_ = 0;
   size_t examined_ = 0;
 };

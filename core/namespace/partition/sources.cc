@@ -111,7 +111,7 @@ std::optional<std::string> Sources::first_key(const KeyInterval& keys, SlotRange
     if (const auto row = participant->rows.lower_bound(keys.begin); row != participant->rows.end())
       least = std::min(least, row->first);
 
-  // Each group must vouch that it has no key before the least.
+  // Each group must confirm that it has no key before the smallest key found.
   std::vector<Want> wants;
   wants.reserve(unknown.size());
   for (const SlotRange& range : unknown) wants.push_back({range, Want::Kind::kScan, keys});

@@ -15,7 +15,7 @@
 namespace dogfs::metadata {
 namespace {
 
-constexpr size_t kPlannedBatchBytes = limits::kImportBytesMax / 8;  // one long row goes alone
+constexpr size_t kPlannedBatchBytes = limits::kImportBytesMax / 8;  // a longer row is sent alone
 constexpr size_t kPlannedBatchRows = limits::kImportRowsMax / 2;
 
 // An export has no marks, but a file or directory has the slot of its first name. An empty bucket

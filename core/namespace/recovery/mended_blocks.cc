@@ -5,13 +5,13 @@
 namespace dogfs::metadata {
 namespace {
 
-// Of the files that have a block: the bytes of each.
+// The files that use a block, with the bytes that each uses.
 struct BlockUsers {
   std::map<FileHandle, uint64_t> bytes;
   uint32_t extents = 0;
 };
 
-// Garbage does not say whether it was sealed. Enough shards with a checksum do.
+// A garbage row does not record whether the block was sealed; enough checksummed shards prove it.
 bool was_sealed(const BlockRow& block) {
   const size_t needed =
       block.has_log() ? append_seal_quorum(block.shards.size()) : block.policy.min_shards();

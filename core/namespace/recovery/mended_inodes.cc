@@ -28,7 +28,7 @@ bool lacks_rows(const TornFiles& files, const FileRow& row) {
   });
 }
 
-// A pin lies in the slot of its file, so only a file that was taken from a copy can disagree.
+// A pin is in the slot of its file, so only a file that was taken from a copy can disagree.
 void count_pins(TornFiles& files) {
   std::map<FileHandle, std::set<InodeId>> claims;
   std::erase_if(files, [&](const auto& pin) {

@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// For a directory whose own row is lost, and with it who may enter.
+// The replacement for a lost directory row. Its permissions are unknown, so only the owner enters.
 DirectoryRow closed_directory() {
   constexpr uint16_t kOwnerOnly = 0700;
   DirectoryRow row;
@@ -93,7 +93,7 @@ class NameMender {
     return row != tree_.files.end() && row->second.state == FileState::kPublished;
   }
 
-  // What is left of a file must not pass for the file, so it loses its name.
+  // A truncated file loses its name, so that nobody mistakes it for the complete file.
   void cut_files() {
     for (auto at = tree_.files.begin(); at != tree_.files.end();) {
       auto& [file, row] = *at;
@@ -106,7 +106,7 @@ class NameMender {
     drop_broken_pieces(rows_, cut_);
   }
 
-  // Of two names, one in the trash or in a removed tree gives way.
+  // If an inode has two names, the name in the trash or in a removed tree is dropped.
   void walk() {
     entered_by_.clear();
     entered_.clear();
@@ -159,7 +159,7 @@ class NameMender {
     return std::nullopt;
   }
 
-  // First the tops of lost trees, then any directory of a ring.
+  // Finds first the tops of orphaned trees, and then one directory of each cycle.
   void find_nameless_directories() {
     std::set<InodeId> named;
     for (const auto& [name, entry] : tree_.names)
@@ -212,7 +212,7 @@ class NameMender {
     return {directory, std::move(name)};
   }
 
-  // Always a new directory: one that exists may be open to others.
+  // Always creates a new directory, because an existing one may be readable by other users.
   InodeId lost_and_found() {
     if (found_in_) return found_in_;
     std::string& counters = rows_.others[key::slot(Slot(0))];
@@ -225,7 +225,7 @@ class NameMender {
     return found_in_;
   }
 
-  // Versions, their ids and dormant directories that no longer fit each other.
+  // Drops versions, their ids and dormant directories that no longer fit each other.
   bool drop_unsound_object_rows() {
     const Tables tables = tables_of(rows_, settings_);
     bool names_dropped = false;
@@ -247,7 +247,7 @@ class NameMender {
       row.awaits_readers &= row.posix.lingers || held.contains(file);
   }
 
-  // What waits to be taken apart has one row there, in the group that owns it.
+  // Gives each file or tree that awaits removal exactly one outbox row, in its owning group.
   void mend_outbox() {
     std::erase_if(rows_.others, [](const auto& row) {
       const key::Parsed key = *key::parse(row.first);

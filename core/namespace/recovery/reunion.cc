@@ -13,7 +13,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Those of the root group, above the incarnations of all groups.
+// The root group's settings, with an incarnation above those of all groups.
 Result<SettingsRow> next_settings(const std::vector<const Tables*>& groups) {
   SettingsRow row = groups.front()->settings();
   for (const Tables* group : groups) {
@@ -63,7 +63,7 @@ Reunion each_by_itself(const std::vector<const Tables*>& groups, const SettingsR
 
 }  // namespace
 
-// By halves, so that each row is copied few times.
+// Splits by halves, so that each row is copied few times.
 void split_among(Tables tables, std::span<const SlotRange> slots, uint64_t stripe_names,
                  const Stripes& stripes, std::map<GroupId, Tables>& out) {
   if (slots.size() == 1) {

@@ -57,7 +57,7 @@ class ChangeFinder {
            bytes_ >= limits::kListedBytesMax;
   }
 
-  // Both return the key that the next page begins with; empty at the end of the group.
+  // Both scans return the key that the next page begins with; empty at the end of the group.
   std::string scan_old_rows() {
     const KeyInterval all = key::all_old_rows();
     std::string compared;
@@ -111,7 +111,7 @@ class ChangeFinder {
     return is_file ? NameKind::kFile : NameKind::kDirectory;
   }
 
-  // Pins, locks and the places of the bytes are no change.
+  // Differences in pins, locks and data locations do not count as changes.
   void compare_file(FileHandle file, const OldRow& before, const OldRow& after) {
     const FileRow a = *decode<FileRow>(before.value);
     const FileRow b = *decode<FileRow>(after.value);
@@ -124,7 +124,7 @@ class ChangeFinder {
         {{}, NameKind::kFile, NameKind::kFile, true, b.posix.place ? InodeId() : file.file});
   }
 
-  // The row of a file that lay outside a snapshot is pruned, and a later row shows in its place.
+  // The row of a file that was outside a snapshot is pruned, and a later row shows in its place.
   // The names below the top are exact.
   bool had_name(FileHandle file, InodeId directory, std::string_view name) {
     if (lasting_path(directory).empty()) return false;
@@ -132,7 +132,7 @@ class ChangeFinder {
     return entry && entry->id == file.file;
   }
 
-  // Also empty while the row is wanted. The page is then made again.
+  // Also returns nothing while the row is not fetched yet; the page is then computed again.
   std::optional<DentryRow> entry_in(SnapshotNumber snapshot, InodeId directory,
                                     std::string_view name) {
     const auto row = source_.try_row(snapshot, key::dentry(directory, name));
@@ -172,7 +172,7 @@ class ChangeFinder {
     out_.changes.push_back(std::move(change));
   }
 
-  // Empty unless the directory lies below the top in both snapshots, in the same directories.
+  // The directory's path if it is the same, below the top, in both snapshots; otherwise empty.
   const std::string& lasting_path(InodeId directory) {
     std::vector<std::pair<InodeId, std::string>> way;
     InodeId above = directory;

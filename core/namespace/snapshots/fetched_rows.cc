@@ -51,7 +51,7 @@ class SnapshotRowSender {
     return {};
   }
 
-  // False: `want` says what is left.
+  // Returns false if the request was served only in part; `want` then describes the rest.
   bool serve(SnapshotWant& want) {
     const std::string& key = want.keys.begin;
     if (want.names > 0) return scan(want);
@@ -159,7 +159,7 @@ SnapshotNameCursor::SnapshotNameCursor(const Tables& tables, SnapshotNumber snap
 }
 
 void SnapshotNameCursor::next() {
-  // Most scans want only the first name, so the step behind a name is made late.
+  // Most scans want only the first name, so the cursor advances lazily.
   if (present_.valid() && present_.key() == key_) present_.next();
   const auto has_old = [this] { return old_.valid() && old_.key() < old_end_; };
   key_ = has_old() ? key::old_key_of(old_.key()).key : "";

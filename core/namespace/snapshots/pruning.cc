@@ -9,7 +9,7 @@
 
 namespace dogfs::metadata {
 
-// The rows of directories tell where all other rows lay. The absence of a new file keeps its later
+// The rows of directories tell where all other rows were. The absence of a new file keeps its later
 // states from being saved.
 bool is_needed_everywhere(Tag tag, bool exists) {
   return tag == Tag::kFile ? !exists : tag != Tag::kDentry && tag != Tag::kVersionId;
@@ -63,7 +63,7 @@ bool OldRowJudge::needs(SnapshotNumber snapshot, const key::Parsed& key, const O
   return decode<FileRow>(row.value)->posix.is_linked() && !MUTANT("M4506");
 }
 
-// While a row is missing, the answer is no, so that the other snapshots add their wants.
+// Returns false while a row is missing, so that the other snapshots also request their rows.
 bool OldRowJudge::lay_below(const TreeSnapshot& record, InodeId directory) {
   std::set<InodeId> way;
   bool is_below = false;

@@ -110,7 +110,7 @@ std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber sn
       least = {at->first, at->second.value};
   if (slots.meets(own_.local().slots())) scan_own(snapshot, keys, least);
 
-  // Each other group must vouch that it has no name before the least.
+  // Each other group must confirm that it has no name before the smallest name found.
   const size_t wanted = wants_.size();
   for (uint32_t next = slots.first; next <= slots.last;) {
     const Slot slot(static_cast<uint16_t>(next));
@@ -121,7 +121,7 @@ std::optional<SnapshotSource::Name> SnapshotSource::first_name(SnapshotNumber sn
     const std::string& from = unscanned(group, snapshot, keys.begin);
     if (own_.local().owns_slot(slot) || from >= least.key) continue;
     const auto last = static_cast<uint16_t>(std::min<uint32_t>(next - 1, slots.last));
-    // Only the scan that the read waits for reaches far.
+    // Only the scan that blocks the read prefetches many names.
     want(snapshot, {slot.value, last}, {from, keys.end},
          wanted == 0 ? reach() : kFirstSnapshotReach);
   }

@@ -173,7 +173,7 @@ std::optional<DirectoryRow> SnapshotView::todays_bucket(std::string_view name, I
 
 // --- Reading ahead, so that a read needs few rounds ---
 
-// With a block come the next blocks of its file, and with a hard link the others.
+// Prefetches the next blocks of a missing block's file, or the other hard links of a file.
 void SnapshotView::want_neighbours(const std::string& missing) {
   const bool is_block = key::tag_of(missing) == Tag::kBlock;
   if (files_.empty() || (!is_block && key::tag_of(missing) != Tag::kFile)) return;
@@ -221,7 +221,7 @@ std::optional<Elsewhere> SnapshotView::better_group() const {
                    names.first, names.last};
 }
 
-// --- Shares ---
+// --- Partial answers ---
 
 // The walk begins at the bucket. Above the prefix it needs no other names, and so no other groups.
 std::optional<InodeId> SnapshotView::focus_on_keys(const ObjectsQuery& query) {
@@ -265,7 +265,7 @@ Share SnapshotView::share_of_keys(ObjectsQuery query, const Portion& portion) co
   KeyWalk walk(tables_, bucket, query.versions);
   walk.skip_to(page.floor());
   while (const auto found = walk.next(query.range.prefix)) {
-    // Every group meets the directory's own key.
+    // Every group sees the directory's own key, but only its owner lists that key.
     const bool is_foreign =
         found->home.directory == shared_out_ &&
         !tables_.local().owns_slot(slot_of_name(tables_, shared_out_, found->home.name));

@@ -36,9 +36,9 @@ uint64_t row_digest(std::string_view key, std::string_view value) {
   return Digest().add(key).add(value).value();
 }
 
-// Where a leaf that grew too large is cut: in the middle of its bytes, but where ascending keys
-// come in, so that these leave full leaves behind: what lies behind them moves on with them, unless
-// it is most of the leaf.
+// Chooses where to split a full leaf: in the middle of its bytes, or at the insertion point for
+// ascending keys, so that they leave full leaves behind. The rows after the insertion point move
+// with the new row, unless they are most of the leaf.
 size_t leaf_cut(const Node& leaf, size_t added, bool ascending) {
   const size_t end = leaf.rows.row(added).end;
   if (added == 0 || (end < leaf.rows.bytes() && !ascending)) return leaf.rows.middle();
@@ -231,7 +231,7 @@ bool BTree::erase(std::string_view key, const Replaced& replaced) {
   return true;
 }
 
-// The way to a row that is not there is copied for nothing; hardly anybody asks for that.
+// Erasing a missing row copies its path needlessly, but that is rare.
 BTree::Erased BTree::erase_below(NodePointer& node, std::string_view key,
                                  const Replaced& replaced) {
   Node& here = own(node);

@@ -5,7 +5,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Stands where the length of a key's name would.
+// Marks a conversion, in the place where the length of a key name would be.
 constexpr uint64_t kConversionTail = 255;
 static_assert(kKeyNameBytesMax < kConversionTail);
 

@@ -59,7 +59,7 @@ constexpr std::array kUsualLabels = {
 
 struct Alphabet {
   std::string_view digits;
-  unsigned bits = 0;  // of a digit
+  unsigned bits = 0;  // bits per digit
   size_t group = 0;   // "=" pads the text to a multiple of so many digits
 };
 constexpr Alphabet kHexDigits{"0123456789abcdef", 4, 1};
@@ -83,7 +83,7 @@ std::string spelt(std::string_view bytes, const Alphabet& alphabet) {
   return out;
 }
 
-// Decodes `count` bytes. Nothing unless the text is exactly their canonical encoding.
+// Decodes `count` bytes. Returns nothing unless the text is exactly their canonical encoding.
 std::optional<std::string> unspelt(std::string_view text, const Alphabet& alphabet, size_t count) {
   std::string out;
   size_t held = 0;
@@ -107,7 +107,7 @@ std::string private_acl_text(std::string_view user, std::string_view id_bytes) {
 std::optional<std::string> packed_private_acl(std::string_view text) {
   const std::string_view id = text.substr(0, text.find(' '));
   const size_t dot = id.rfind('.');
-  if (dot > limits::kUserNameBytesMax) return std::nullopt;  // also if there is none
+  if (dot > limits::kUserNameBytesMax) return std::nullopt;  // also if there is no dot
   const auto bytes = unspelt(id.substr(dot + 1), kHexDigits, kUserIdBytes);
   if (!bytes || private_acl_text(id.substr(0, dot), *bytes) != text) return std::nullopt;
   Encoder out;
@@ -115,7 +115,7 @@ std::optional<std::string> packed_private_acl(std::string_view text) {
   return std::move(out.raw(*bytes)).take();
 }
 
-// Nothing: the value has another form.
+// Returns nothing if the value does not have the label's usual form.
 std::optional<std::string> packed_value(const UsualLabel& usual, std::string_view value) {
   switch (usual.form) {
     case ValueForm::kConstant: return value == usual.constant ? std::optional("") : std::nullopt;

@@ -3,7 +3,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Which members follow.
+// Bits that say which members follow in the row.
 enum PosixBit : uint16_t {
   kHasChanged = 1,
   kHasPlace = 2,
@@ -21,7 +21,7 @@ enum PosixBit : uint16_t {
   kHasLapsedLocks = 16384,
   kHasClaimedPath = 32768,
 };
-constexpr uint8_t kSealedPieceBit = 4;  // beside the kind
+constexpr uint8_t kSealedPieceBit = 4;  // stored in the same byte as the PieceKind
 
 uint64_t posix_bits(const FileRow& file) {
   const PosixRow& row = file.posix;

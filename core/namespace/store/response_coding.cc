@@ -61,7 +61,7 @@ class Writer {
   void if_set(int, std::string_view, const Protection&) {}
 
  private:
-  // A description hands out its members to be read into, too. They are const here again.
+  // describe() is not const because the reader uses it too. The writer changes no member.
   template <class T>
   void describe(const T& value) {
     const_cast<T&>(value).describe(*this);

@@ -15,7 +15,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// What follows in a directory row.
+// Bits that say which fields follow in a directory row.
 constexpr uint8_t kPolicyBit = 1;
 constexpr uint8_t kQuotaBytesBit = 2;
 constexpr uint8_t kQuotaEntriesBit = 4;
@@ -26,19 +26,19 @@ constexpr uint8_t kPacksBit = 64;
 constexpr uint8_t kContentModeBit = 128;
 // The first byte of a dentry.
 enum class Link : uint8_t { kDirectory = 1, kFileAtHome = 2, kFileElsewhere = 3 };
-constexpr uint8_t kRemovedBit = 4;     // with it: where it was, and when it was removed, follow
-constexpr uint8_t kNoncurrentBit = 8;  // since when follows
+constexpr uint8_t kRemovedBit = 4;     // the original path and the removal time follow
+constexpr uint8_t kNoncurrentBit = 8;  // DentryRow::noncurrent_since follows
 constexpr size_t kIdBytes = 8;
 
-// In the byte of a file row that holds its state.
+// Bits of the state byte of a file row.
 constexpr uint8_t kFileStateBits = 3;
 constexpr uint8_t kFileLeaseBit = 4;    // client and epoch follow
-constexpr uint8_t kFileContentBit = 8;  // the bytes themselves stand before or instead of extents
+constexpr uint8_t kFileContentBit = 8;  // inline bytes precede or replace the extents
 constexpr uint8_t kFileAttributesBit = 16;
 constexpr uint8_t kFileChangesBit = 32;
 constexpr uint8_t kFileMoreBit = 64;  // another byte of bits follows
 constexpr uint8_t kFileSegmentsBit = 128;
-// In that other byte.
+// Bits of the second flag byte, which kFileMoreBit announces.
 constexpr uint8_t kFileAppendsBit = 1;
 constexpr uint8_t kFileHeadBit = 2;  // extents follow the bytes
 constexpr uint8_t kFileBlockBytesBit = 4;
@@ -47,7 +47,7 @@ constexpr uint8_t kFilePackBit = 16;
 constexpr uint8_t kFileCutsBit = 32;
 constexpr uint8_t kFilePinsBit = 64;
 constexpr uint8_t kFileAwaitsReadersBit = 128;
-// Of a referrer: the bytes that it has in the block follow.
+// In a referrer row: the file's byte count in the block follows.
 constexpr uint8_t kPackedBytes = 1;
 
 // --- Keys ---
@@ -265,7 +265,7 @@ Result<DirectoryRow> decode(std::string_view bytes) {
 
 namespace {
 
-// The file takes the slot of its home.
+// Whether the file was created in this directory, and its id has the directory's slot.
 bool at_home(const DentryRow& dentry, InodeId directory) {
   return dentry.home == directory && slot_of(dentry.id) == slot_of(directory);
 }
@@ -590,7 +590,7 @@ Result<SlotRow> decode(std::string_view bytes) {
   return in.finish(row, "slot");
 }
 
-// The state of an import, 0 without one. The last has its steps behind the number of rows.
+// The state of an import; 0: none. With kChecking, a step count follows the number of rows.
 constexpr uint8_t kImporting = 1;
 constexpr uint8_t kChecking = 2;
 constexpr uint64_t kServesMountsFlag = 1;

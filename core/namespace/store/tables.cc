@@ -141,7 +141,7 @@ bool has_default_acl(const Tables& tables, InodeId directory) {
          tables.traits(directory).has_default_acl;
 }
 
-// A sum costs the other groups no rows, and a name in this group spares them the question.
+// Other groups send no rows for a usage total, and a local name avoids asking them at all.
 bool has_no_names(const Tables& tables, InodeId directory) {
   tables.store().guard_directory(directory);
   if (tables.local().slots().contains(

@@ -13,15 +13,16 @@
 namespace dogfs::metadata {
 namespace {
 
-constexpr uint64_t kClocksApartSecondsMax = 3600;  // of two groups
+constexpr uint64_t kClocksApartSecondsMax = 3600;  // between the trash clocks of two groups
 
 bool is_stamped(LocalRows rows, InodeId trash) {
   const SharedDirectory* mark = rows.shared(trash);
   return mark != nullptr && mark->naming == Naming::kStamped;
 }
 
-// The name lies with the row that it leads to. A path changes its group only by a transaction,
-// which raises the order and the clock of both groups. So the removals of one path sort rightly.
+// A trash name is stored with the row that it leads to. A path changes its group only by a
+// transaction, which raises the order and the clock of both groups. So the removals of one path
+// sort correctly.
 TrashStamp stamp_with_slot(const Tables& tables, uint64_t order, InodeId trash, InodeId removed) {
   const SlotRange own = tables.local().slots();
   const uint16_t slot = own.contains(slot_of(removed)) ? slot_of(removed).value : own.first;
@@ -103,7 +104,7 @@ TrashStamp next_trash_stamp(Tables& tables, LogIndex index, uint64_t order, Inod
     const auto later =
         tables.next_entry(trash, fmt::format("{:0{}x}", stamp.clock + 1, kClockDigits));
     const auto clock = later ? clock_of(later->name) : std::nullopt;
-    // A name from somebody else, or from before an import, may say any time.
+    // A name that a user made, or that predates an import, may have any clock value.
     if (!clock || *clock - stamp.clock > kClocksApartSecondsMax) return stamp;
     stamp.clock = *clock;
   }

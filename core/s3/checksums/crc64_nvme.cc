@@ -71,7 +71,7 @@ consteval int64_t power_of_x(size_t exponent) {
   return static_cast<int64_t>(value);
 }
 
-// Adds `lane` to the lane that lies kBytes behind it, which leaves the CRC as it is. A product of
+// Adds `lane` to the lane that is kBytes after it, which leaves the CRC as it is. A product of
 // reflected numbers is shifted by one bit, so each exponent is one less than the distance.
 template <size_t kBytes>
 [[gnu::target("pclmul")]] __m128i fold(__m128i lane, __m128i onto) {

@@ -36,7 +36,7 @@ Match match_caller(const PolicyStatement& statement, const PolicyQuestion& quest
 
 Match match_resource(const PolicyStatement& statement, const PolicyQuestion& question,
                      PolicyEvaluation& evaluation) {
-  evaluation.take_bytes_read();  // of other texts
+  evaluation.take_bytes_read();  // discards the counts of earlier matches
   const Match out = match_element(statement.resources, question.resource, evaluation);
   if (question.resource_read) question.resource_read(evaluation.take_bytes_read());
   return out;

@@ -27,7 +27,7 @@ std::string cited(std::string_view text) {
   return text.size() > kCitedBytesMax ? out + "..." : out;
 }
 
-// Empty: the text is valid JSON.
+// Returns an empty string if the text is valid JSON.
 std::string place_of_syntax_error(std::string_view text) {
   try {
     const PolicyJson parsed = PolicyJson::parse(text);

@@ -8,7 +8,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Below the bucket; the rest of a key with more levels is written into pieces.
+// The most directory levels below a bucket. The rest of a deeper key is stored as pieces.
 constexpr size_t kPlainLevelsMax = 200;
 static_assert(kPlainLevelsMax + 3 + 2 * limits::kKeyBytesMax / kPieceBytesMin <=
               limits::kPathDepthMax);

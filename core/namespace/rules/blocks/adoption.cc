@@ -129,10 +129,10 @@ Response apply(Tables& tables, const EntryContext& entry, const AdoptConversion&
       !seal_at(tables, entry, commit.block, operation.length))
     return Done{};
   auto row = tables.block(commit.block);
-  if (!row || row->state != BlockState::kSealed) return Done{};  // no file has bytes in it
+  if (!row || row->state != BlockState::kSealed) return Done{};  // no file uses the block
   AppendRow& append = generations_of(*row);
   const placement::Policy policy = append.policy_of(commit.generation);
-  // The imported files demand the storage policy of then.
+  // The imported files require the storage policy that the block had at the export.
   if (!row->converts_to && policy.is_weaker_than(row->unmarked_policy()))
     row->converts_to = row->unmarked_policy();
   give_up_next(tables, append);

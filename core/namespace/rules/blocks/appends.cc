@@ -42,7 +42,7 @@ Result<> check_avoided(const std::vector<NodeId>& avoid) {
               limits::kShardsMax);
 }
 
-// At most `count` live servers, those that the sender reaches first: a primary is among the first.
+// Picks up to `count` live servers. Those that the sender reaches come first, to be the primary.
 std::vector<NodeId> reachable_first(const Tables& tables, placement::Choice choice,
                                     const std::vector<NodeId>& avoid) {
   if (avoid.empty()) return placement_strategy(tables).choose(tables.map(), choice);
@@ -74,9 +74,9 @@ struct Target {
   Resolved place;
   FileHandle file;
   FileRow row;
-  bool made = false;                       // by this entry: nothing of it is written yet
-  std::optional<KeyPlace> key = {};        // of a file that is made where versions are kept
-  std::optional<ChangedFile> change = {};  // of a file that a new writer opens
+  bool made = false;  // this entry creates the file, and has not written its rows yet
+  std::optional<KeyPlace> key = {};        // set for a new file in a versioned bucket
+  std::optional<ChangedFile> change = {};  // set when a new writer opens an existing file
 };
 
 Result<Target> make_target(const Tables& tables, const EntryContext& entry,
@@ -99,7 +99,7 @@ Result<Target> make_target(const Tables& tables, const EntryContext& entry,
   return out;
 }
 
-// Packs are nobody's, and made when they are missing.
+// Packs have no owner, and are created on demand.
 Result<Target> find_pack(const Tables& tables, const OpenAppend& operation) {
   TRY(policy, policy_of_pack(operation.path));
   TRY(place, resolve(tables, operation.path));
@@ -168,16 +168,17 @@ uint32_t replicas_wanted(const FileRow& row) {
   return row.pack ? *pack_replicas(row.policy) : uint32_t{limits::kAppendReplicas};
 }
 
-// With fewer that live, nothing is opened: a record would survive less than a put of the policy is
-// sure to, as far as replicas_wanted() can have it.
+// The fewest live replicas with which a block is opened. With fewer, a record would survive fewer
+// losses than a put with the file's policy. Never more than replicas_wanted().
 uint32_t replicas_needed(const FileRow& row) {
   const uint32_t wanted = replicas_wanted(row);
   const uint32_t survived = row.policy.min_shards() - row.policy.data_shards();
   return row.pack ? wanted : std::clamp(2 * survived, 1u, wanted);
 }
 
-// Full servers are left out as long as enough others remain. Else the writer hears from them. A log
-// with fewer replicas may be sealed with a single copy, so only a small cluster goes on with fewer.
+// Full servers are left out as long as enough others remain. Otherwise they refuse the writer. A
+// log with fewer replicas may be sealed with a single copy, so only a small cluster goes on with
+// fewer.
 std::vector<NodeId> place_log(const Tables& tables, const FileRow& row,
                               const std::vector<NodeId>& avoid, uint64_t seed) {
   placement::Choice choice{.count = replicas_wanted(row),
@@ -224,7 +225,7 @@ Result<> check_may_grow(const Tables& tables, const Target& target) {
                 "the directory of the file has used up its block numbers; put the file into "
                 "another directory");
   }
-  if (target.row.pack) return {};  // they hold nothing, and their files are charged
+  if (target.row.pack) return {};  // a pack uses no quota; its small files are charged
   const bool copied = target.change && target.change->stays();
   const Use more{.bytes = 1 + (copied ? target.row.length() : 0),
                  .entries = target.made || copied ? 1u : 0u};
@@ -259,8 +260,8 @@ struct Found {
   BlockRow block;
 };
 
-// The block, if it was made for appends to that file and is in use. A sealed one may be another
-// file's by now, and has none here.
+// Finds a live append block of this file. A sealed block may belong to another file by now, so the
+// result then has no file.
 Result<Found> find_block(const Tables& tables, FileHandle file, BlockId id) {
   auto block = tables.block(id);
   if (!block || block->is_garbage()) {
@@ -305,7 +306,7 @@ Result<> check_activation(const BlockRow& block, const ActivateAppend& operation
       operation.node, operation.block);
 }
 
-// Those of the block before that a primary must know; nothing when it or its logs are gone.
+// The previous block's logs, which a primary must read; nothing if the block or its logs are gone.
 std::optional<AppendLog> previous_log(const Tables& tables, const AppendRow& append) {
   if (!append.previous) return std::nullopt;
   const auto before = tables.block(append.previous);
@@ -318,9 +319,9 @@ bool is_gone(const Tables& tables, const ShardRow& replica) {
   return node == nullptr || node->state == NodeState::kGone;
 }
 
-// A quorum is asked because one of it has every acknowledged record. Of a pack, the row itself says
-// how far files' bytes go: when too many servers are gone, those that are left will do. Otherwise
-// 0.
+// A seal needs a quorum because one member has every acknowledged record. A pack's row records how
+// far files' bytes go, so if too many servers are gone, the remaining replicas suffice. Returns
+// that smaller quorum, or 0.
 uint32_t smaller_seal_quorum(const Tables& tables, const BlockRow& block) {
   if (!block.pack || tables.settings().settings.cluster_version < kPlacementsVersion) return 0;
   uint32_t left = 0;
@@ -361,7 +362,7 @@ Result<> check_fix(const Tables& tables, const BlockRow& block, const FixAppend&
   return check_holders(tables, block, operation);
 }
 
-// Ends a block that is no more of its file: one that got no bytes, or one of a pack.
+// Detaches a file's last block, which either got no bytes or is a pack's block.
 void leave_file(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
   const InodeId directory = tables.directory_of_unsealed(file);
   const Extent last = row.extents.back();
@@ -430,8 +431,8 @@ std::vector<uint32_t> lost_replicas(const BlockRow& block) {
   return lost;
 }
 
-// Those that have all of the block are durable. One that was judged damaged stays lost beside a
-// sound one: it has the bytes, but not all of them can be read.
+// Marks the complete replicas as durable. A replica that was found damaged stays lost if an intact
+// replica exists: it has the full length, but not all of its bytes are readable.
 void mark_holders(std::vector<ShardRow>& shards, const std::vector<uint32_t>& holders) {
   const auto is_sound = [&](uint32_t index) { return !shards[index].lost; };
   const bool any_sound = std::ranges::any_of(holders, is_sound);
@@ -442,7 +443,7 @@ void mark_holders(std::vector<ShardRow>& shards, const std::vector<uint32_t>& ho
   }
 }
 
-// The shards of the next generation as they will stand in the row.
+// The shards of the next generation as they will be stored in the row.
 Result<std::vector<ShardRow>> committed(const AppendRow& append, const CommitConversion& operation,
                                         uint32_t needed) {
   std::vector<ShardRow> shards;
@@ -570,7 +571,7 @@ Response apply(Tables& tables, const EntryContext& entry, const FixAppend& opera
   found.block.state = BlockState::kSealed;
   found.block.length = operation.length;
   mark_holders(found.block.shards, operation.holders);
-  // Readers turn to lost replicas last. These may come back, and be needed if the few are damaged.
+  // Mark the other replicas as lost: they may return, and readers can use them as a last resort.
   if (smaller_seal_quorum(tables, found.block) > 0) {
     for (ShardRow& replica : found.block.shards) replica.lost = !replica.durable;
   }

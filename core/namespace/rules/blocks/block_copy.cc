@@ -26,7 +26,7 @@ bool begins_with(const std::vector<Extent>& all, const std::vector<Extent>& firs
   return std::ranges::mismatch(all, first, same_bytes).in2 == first.end();
 }
 
-// A conversion may have passed the copy's name for the last time, and not yet its source.
+// A running conversion may have passed the copy's name already, but not yet reached the source.
 placement::Policy policy_of_copy_in(const Tables& tables, InodeId home, placement::Policy source) {
   if (tables.settings().settings.cluster_version < kAgingVersion) return source;
   const placement::Policy demanded = layout_in(tables, home).policy;

@@ -115,8 +115,7 @@ void step(Tables& tables, const EntryContext& entry, const std::string removal, 
   shrink_file(tables, entry, slot, {home, id}, budget);
 }
 
-// Work that needs other groups begins a step of its own, so that the work before it is no
-// transaction.
+// Work that needs other groups starts a new step, so that the earlier work needs no transaction.
 bool may_use_other_groups(const Tables& tables, const Budget& budget) {
   return budget.spent() == 0 || in_transaction(tables);
 }
@@ -169,7 +168,7 @@ bool is_gone(const Tables& tables, NodeId node) {
   return known != nullptr && known->state == placement::NodeState::kGone;
 }
 
-// True when `node` may be believed that its shard is no more: it was told to delete it, or it will
+// Whether the row may forget the shard on `node`: its deletion was ordered, or the server will
 // never come back.
 bool may_forget(const Tables& tables, const BlockRow& block, NodeId node) {
   if (block.state == BlockState::kOrdered) return true;
@@ -180,7 +179,7 @@ bool all_forgotten(const std::vector<ShardRow>& shards) {
   return std::ranges::all_of(shards, [](const ShardRow& s) { return !s.node; });
 }
 
-// The entry of a former generation, if the block has it; nothing of the one in use.
+// Finds an obsolete generation of the block; null for an unknown or the current generation.
 FormerRow* find_former(BlockRow& block, Generation generation) {
   if (!block.append || generation == block.generation) return nullptr;
   auto& all = block.append->former;
@@ -188,7 +187,7 @@ FormerRow* find_former(BlockRow& block, Generation generation) {
   return found == all.end() ? nullptr : &*found;
 }
 
-// Former generations that are gone, and what a converted block carried for their sake.
+// Drops fully deleted generations, and the AppendRow of a converted block once none is left.
 void forget_formers(BlockRow& block) {
   if (!block.append) return;
   auto& all = block.append->former;
@@ -196,7 +195,7 @@ void forget_formers(BlockRow& block) {
   if (all.empty() && !block.has_log() && !block.append->next) block.append.reset();
 }
 
-// The shards of the generation that `node` may be believed to have no more.
+// The shards of this generation, if the row may forget the shard on `node`.
 std::vector<ShardRow>* forgettable(const Tables& tables, BlockRow& block, NodeId node,
                                    Generation generation) {
   const bool all = may_forget(tables, block, node);
@@ -226,8 +225,8 @@ void forget_shard(Tables& tables, NodeId node, const DeletedShard& deleted) {
   tables.erase(key::outbox(slot_of(deleted.block), OutboxKind::kGarbage, deleted.block.value));
 }
 
-// What a shared block of an upload holds others may be reading, and for bytes that were moved out
-// of a block those who bring back an export look there, whoever was the last to leave it.
+// Corrects the reason for garbage. Other files may be reading an upload's shared block. An import
+// of an earlier export looks for moved bytes in the old block, whichever file left it last.
 Waste waste_of(const BlockRow& block, Waste waste) {
   if (block.moved) return Waste::kMoved;
   return block.shared && waste == Waste::kUnread ? Waste::kRemoved : waste;
@@ -251,12 +250,12 @@ void end_hold(Tables& tables, const EntryContext& entry, FileHandle hold, const 
   if (row && row->awaits_readers) drop_file(tables, entry, slot_of(held.home), held);
 }
 
-// The file no longer refers to the block, which is garbage when no other does.
+// Drops the file's reference to the block, which becomes garbage if no other file refers to it.
 void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow block, InodeId file,
              Waste waste) {
   if (block.shared) {
     tables.erase(key::referrer(id, file));
-    // Looked at inside the entry: a copy of the file may have been made since anybody counted.
+    // Check inside the log entry: the file may have been copied since references were counted.
     if (has_referrers(tables, id) && !MUTANT("M23")) return;
     if (block.is_garbage()) return;  // only by the planted bug
   }
@@ -313,7 +312,7 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
   // Mutant M475: a pinned file is dropped like any other.
   row->awaits_readers = row->posix.lingers || (tables.is_pinned(file) && !MUTANT("M475"));
   if (row->awaits_readers) {
-    if (row->unsealed()) {  // its writers must not go on, and nobody can seal it any more
+    if (row->unsealed()) {  // drop the open block: appends must stop, and it cannot be sealed
       release_extents(tables, entry, file.file, {row->extents.back()}, ReferredBlocks({}), waste);
       row->extents.pop_back();
     }
@@ -369,7 +368,7 @@ void release_extents(Tables& tables, const EntryContext& entry, InodeId file,
     const BlockId id = extent.block;
     auto block = tables.block(id);
     CHECK(block.has_value(), "block {} is referred to and gone", id);
-    // A file may have a block twice: repeated content, or what was joined with a copy of its own.
+    // A file may use a block twice: with repeated content, or after joining its own copy.
     if (block->shared && kept.contains(id)) continue;
     if (block->shared && !released.insert(id).second) continue;
     release(tables, entry, id, *std::move(block), file, waste);
@@ -399,7 +398,7 @@ Response apply(Tables& tables, const EntryContext&, const OrderDeletion& operati
   }
   for (const BlockId id : operation.blocks) {
     auto block = tables.block(id);
-    // Looked at again here: since the leader proposed it the block may have gone, and what a file
+    // Check again: the block may have gone since the leader's proposal, and a block that a file
     // refers to is never deleted.
     if (!block || block->state != BlockState::kGarbage) continue;
     if (has_referrers(tables, id) && !MUTANT("M23")) continue;

@@ -14,7 +14,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Whoever is told that a put is done may rely on its full width, so none of it may be in doubt.
+// A deduplicated put promises full redundancy, so no shard of the block may be suspect.
 bool is_whole(const Tables& tables, const BlockRow& block) {
   return (block.state == BlockState::kSealed || MUTANT("M105")) &&
          std::ranges::all_of(block.shards, [&](const ShardRow& shard) {
@@ -23,7 +23,7 @@ bool is_whole(const Tables& tables, const BlockRow& block) {
          });
 }
 
-// Whether a file that would store such a block can have that one instead.
+// Whether a file with this storage policy and cell size may share `block`.
 bool serves(const Tables& tables, const BlockRow& block, const placement::Policy& policy,
             uint32_t cell_bytes) {
   return block.policy == policy && !block.converts_to && block.cell_bytes == cell_bytes &&
@@ -51,13 +51,13 @@ Result<> check_asked(const Tables& tables, const FileRow& row, const UseBlocks& 
               limits::kFileBlocksMax);
 }
 
-// The caller writes the row.
+// Removes the block from the deduplication index. The caller writes the block's row.
 void take_from_volume(Tables& tables, BlockRow& block) {
   if (block.known_in) tables.erase(key::known(block.known_in, *block.digest));
   block.known_in = InodeId(0);
 }
 
-// The block that the upload may have; 0: none.
+// Finds an indexed block that the upload may share; 0 if there is none.
 BlockId find_known(const Tables& tables, InodeId volume, const FileRow& row,
                    const KnownBlock& asked) {
   const auto known = tables.known(volume, asked.digest);
@@ -77,7 +77,7 @@ InodeId volume_of(const Tables& tables, InodeId directory) {
        directory && steps <= tables.unguarded().counters().directories +
                                  tables.unguarded().groups().shared_directories();
        ++steps) {
-    const auto row = tables.directory(directory);  // that of an upload may be gone
+    const auto row = tables.directory(directory);  // an upload's directory may be gone
     if (!row) return InodeId(0);
     const auto& mode = row->content_mode;
     if (mode) return *mode == ContentMode::kDedup ? directory : InodeId(0);

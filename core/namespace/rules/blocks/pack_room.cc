@@ -12,7 +12,7 @@ Result<> check_room_for_pack(const Tables& tables) {
   for (const auto& [id, node] : tables.map().nodes()) {
     if (node.kind != placement::NodeKind::kChunk || node.state == placement::NodeState::kGone)
       continue;
-    if (node.capacity_bytes == 0) return {};  // not known
+    if (node.capacity_bytes == 0) return {};  // the capacity is unknown
     free += placement::free_for(node, placement::RoomUse::kNewData);
   }
   const uint64_t taken = tables.local().estimated_pack_log_bytes();

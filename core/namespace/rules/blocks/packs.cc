@@ -18,17 +18,17 @@
 namespace dogfs::metadata {
 namespace {
 
-constexpr uint32_t kPacksVersion = 3;  // of clusters that have packs
+constexpr uint32_t kPacksVersion = 3;  // the cluster version that introduced packs
 constexpr uint32_t kReplicasMax = 5;
 
-// The block, if bytes of it can be a file's. `operation`: PutPacked or MovePacked.
+// Returns the pack's block if a file may refer to it. `operation` is a PutPacked or a MovePacked.
 template <class Claim>
 Result<BlockRow> claimable(const Tables& tables, const Claim& operation,
                            const placement::Policy& policy) {
   auto block = tables.block(operation.block);
   const bool open = block && !block->is_garbage() && block->held_since == 0 && block->pack &&
                     block->append && block->append->file == operation.pack && block->append->begun;
-  // The append block of a file that was cut is counted like a pack's block, too.
+  // The append block of a file that was truncated is counted like a pack's block, too.
   const bool of_pack = tables.settings().settings.cluster_version < kAgingVersion ||
                        (operation.pack.home == tables.local().usage().packs());
   if (!open || !of_pack) {
@@ -55,7 +55,7 @@ void note_claimed(Tables& tables, const Claim& operation, BlockRow block) {
   tables.put(operation.block, block);
 }
 
-// The file, whose row is `row`, refers to those bytes of the block from here on.
+// Makes the file, whose row is `row`, refer to the operation's range of the block.
 template <class Claim>
 void claim(Tables& tables, const Claim& operation, BlockRow block, FileHandle file,
            const FileRow& row) {
@@ -89,7 +89,7 @@ void split_for_move(FileRow& row, const MovePacked& operation) {
   if (out.size() <= limits::kFileBlocksMax) row.extents = std::move(out);
 }
 
-// Puts the new stretch in the place of the old one; gives those extents as they were.
+// Points the moved extents at the new block, and returns the old extents.
 std::vector<Extent> exchange(FileRow& row, const MovePacked& operation) {
   std::vector<Extent> before;
   for (Extent& extent : row.extents) {

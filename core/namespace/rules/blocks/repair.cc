@@ -63,7 +63,8 @@ bool is_named(const BlockRow& row, NodeId node, const StrayShard& shard) {
                                          &FormerRow::generation) != row.append->former.end();
 }
 
-// Such a generation never comes again, though the block may stay at a lower generation for ever.
+// An abandoned generation is never reused, though the block may stay at a lower generation for
+// ever.
 bool is_abandoned_recoding(const Tables& tables, const BlockRow& row, const StrayShard& shard) {
   const Generation generation = shard.generation;
   if (row.state != BlockState::kSealed || generation <= row.generation ||
@@ -76,7 +77,7 @@ bool is_abandoned_recoding(const Tables& tables, const BlockRow& row, const Stra
           std::ranges::count(row.append->former, generation, &FormerRow::generation) == 0);
 }
 
-// The highest placement version at which the shard is an orphan. Nothing: it may be in use.
+// The highest placement version at which the shard is an orphan; nothing if it may be in use.
 std::optional<PlacementVersion> orphan_until(const Tables& tables, NodeId node,
                                              const StrayShard& shard) {
   if (const auto row = tables.block(shard.block)) {

@@ -31,8 +31,8 @@ namespace {
 Result<FileRow> upload(const Tables& tables, FileHandle file, Epoch epoch) {
   auto row = tables.file(file);
   if (!row) {
-    // Nothing of it is left, and whoever tries again begins anew. Not kNotFound: that would say
-    // that the directory of the path is gone.
+    // The upload is gone, so a retry starts from scratch. Not kNotFound: that would say that the
+    // directory of the path is gone.
     return fail(Code::kUnavailable,
                 "upload {} was given up, or paused for too long; put the file again", file.file);
   }
@@ -89,7 +89,7 @@ UploadStarted open_upload(Tables& tables, const EntryContext& entry, FileHandle 
                        .content_mode = layout.content_mode};
 }
 
-// For StartUpload::for_file.
+// Starts an upload whose blocks become the payload of a WriteInode (StartUpload::for_file).
 Response start_payload(Tables& tables, const EntryContext& entry, const InodeName& name) {
   TRY(found, find_open_file(tables, entry.asker, name));
   if (found.standing == FoundFile::Standing::kGone)
@@ -174,7 +174,7 @@ PlacedBlock allocate(Tables& tables, FileHandle file, const std::vector<NodeId>&
 
 // --- Commit ---
 
-// The block's row as it will be, if the commit is in order.
+// Validates the commit, and returns the block's new row.
 Result<BlockRow> merge_commit(const BlockRow& old, const CommittedBlock& commit) {
   BlockRow block = old;
   // A stand-in may be recoded before its writer reports its last shards.
@@ -202,7 +202,7 @@ Result<BlockRow> merge_commit(const BlockRow& old, const CommittedBlock& commit)
       return fail(Code::kPrecondition, "shard {} of block {} has another checksum", durable.index,
                   commit.block);
     }
-    if (!shard.lost) shard.durable = true;  // its server says when it is sound again
+    if (!shard.lost) shard.durable = true;  // only its server can clear a lost shard
     shard.checksum = durable.checksum;
   }
   const uint32_t needed = MUTANT("M17") ? block.policy.data_shards() : block.policy.min_shards();
@@ -314,7 +314,7 @@ Response apply(Tables& tables, const EntryContext& entry, const AllocateBlocks& 
   TRY(row, held_upload(tables, entry, operation.file, operation.epoch));
   TRY_VOID(check_lengths(block_bytes_of(tables, row), operation));
   TRY(kept, kept_extents(tables, row, operation));
-  // The ids to come seed the choice of servers, so that each block of a file goes elsewhere.
+  // The next block ids seed the choice of servers, so that each block of a file goes elsewhere.
   const Slot slot = slot_of(operation.file.file);
   if (!tables.local().groups().has_blocks(slot, operation.lengths.size())) {
     return fail(Code::kTooLarge,

@@ -28,7 +28,7 @@ bool holds_nothing(const Counters& counters) {
          counters.blocks == 0 && counters.garbage_blocks == 0;
 }
 
-// As far as it is done: by this replica, or again, when it was not there from the beginning.
+// The import check at its current step. A replica that missed earlier steps repeats them.
 Result<ImportCheck*> check_so_far(Tables& tables, const SettingsRow& settings) {
   auto& check = tables.store().import_check();
   if (check == nullptr || check->steps() != settings.checked_steps) {
@@ -45,7 +45,7 @@ Result<> check_importing(const Tables& tables) {
   return fail(Code::kPrecondition, "an import has to be begun before rows are sent");
 }
 
-// Ids of this cluster's own incarnation are those that it will give.
+// Refuses imported ids of this cluster's own incarnation, which it will allocate itself.
 Result<> check_id(const Tables& tables, uint64_t id) {
   const Incarnation current = tables.settings().settings.incarnation;
   if (incarnation_of(InodeId(id)) < current) return {};
@@ -54,8 +54,8 @@ Result<> check_id(const Tables& tables, uint64_t id) {
               id, current);
 }
 
-// Ids given from here on have never been given, neither here nor, up to `before` and below
-// `next_node`, elsewhere.
+// Ensures that new ids collide neither with this cluster's ids, nor with the ids of another cluster
+// up to incarnation `before` and below `next_node`.
 Result<> raise_incarnation(SettingsRow& row, Incarnation before, uint32_t next_node) {
   const Incarnation highest = std::max({row.settings.incarnation, before, row.rolled_back_from});
   const uint32_t incarnation = uint32_t{highest.value} + 1;
@@ -71,8 +71,8 @@ Result<> raise_incarnation(SettingsRow& row, Incarnation before, uint32_t next_n
   return {};
 }
 
-// Chunk servers of the exported cluster, by ids that it gave: those of metadata servers are
-// configured, here and there alike, and those from next_node on are still to be given.
+// Accepts only chunk servers with ids that the exported cluster allocated. Ids of metadata servers
+// are configured in both clusters, and ids from next_node on are not allocated yet.
 Result<> check_server(const Tables& tables, const ImportedRow& row) {
   TRY(node, placement::decode_node(row.value));
   if (key::node(node.id) != row.key) {
@@ -90,7 +90,7 @@ Result<> check_server(const Tables& tables, const ImportedRow& row) {
               known->id);
 }
 
-// What a key says beside its id must be what the rest of the code takes for granted.
+// Validates the tail of an imported key, which the rest of the code trusts.
 Result<> check_tail(const Tables& tables, const key::Parsed& parsed, const ImportedRow& row) {
   if (parsed.tag == Tag::kDentry) return check_name(visible_name(parsed.tail));
   bool fits = true;
@@ -156,7 +156,7 @@ Result<> check_row(const Tables& tables, const ImportedRow& row) {
   return check_stored_row(*parsed, row.value);
 }
 
-// No primary of the old cluster may take another record: what took appends is to be sealed.
+// Marks open append blocks as sealing, so that no primary of the old cluster takes another record.
 std::string sealing(const ImportedRow& row) {
   const auto key = key::parse(row.key);
   if (key->tag != Tag::kBlock || !peek_append(row.value)) return row.value;
@@ -240,8 +240,8 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
                 "with that id: dogfs meta --bootstrap --cluster-id",
                 settings.cluster.value, operation.cluster.value);
   }
-  // One that was cut off begins again: its rows are written over, and those of another export
-  // would be found at the end.
+  // An interrupted import starts again: its rows are overwritten, and the final check would find
+  // rows of another export.
   if (!row.importing) {
     if (!holds_nothing(tables.unguarded().counters()) || tables.unguarded().usage().packs() ||
         tables.local().snapshots().any() || tables.unguarded().counters().old_rows > 0) {

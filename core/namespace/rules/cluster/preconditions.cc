@@ -48,7 +48,7 @@ void add_tree_to_precondition(const Tables& tables, InodeId top, Digest& digest)
   }
 }
 
-// False: nothing changed.
+// Returns false if the labels already have this ACL.
 bool replace_acl(Labels& labels, const std::string& acl) {
   if (find_label(labels, LabelKind::kXattr, kAclLabel).value_or("") == acl) return false;
   erase_label(labels, LabelKind::kXattr, kAclLabel);

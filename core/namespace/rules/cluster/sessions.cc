@@ -9,7 +9,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Forgets the answers that the client has; a mark only rises, whatever order requests come in.
+// Forgets acknowledged answers. The low-water mark only rises, even if requests are reordered.
 void acknowledge(Tables& tables, const Command& command, SessionRow& session) {
   if (command.acknowledged_below <= session.acknowledged_below) return;
   if (session.results > 0)
@@ -17,8 +17,8 @@ void acknowledge(Tables& tables, const Command& command, SessionRow& session) {
   session.acknowledged_below = command.acknowledged_below;
 }
 
-// A request that waits for another group holds the mark back. No copy of a settled request exists
-// any more, so its answer can go although it lies above the mark.
+// A request that waits for another group holds the low-water mark back. No copy of a settled
+// request exists any more, so its answer can go although it is above the mark.
 void forget_settled(Tables& tables, const Command& command, SessionRow& session) {
   if (!command.route || command.route->unsettled.empty() ||
       tables.settings().settings.cluster_version < kLocalGroupsVersion)
@@ -33,8 +33,8 @@ void forget_settled(Tables& tables, const Command& command, SessionRow& session)
   tables.put(command.client, session);
 }
 
-// The answer of before, or a new one. The caller writes the session's row; while the command is
-// executed it says what is there.
+// Returns the stored answer, or executes the command. The caller writes the session's row, which
+// stays consistent with the stored answers while the command runs.
 Response answer_once(Tables& tables, const Command& command, SessionRow& session,
                      const std::function<Response()>& execute) {
   if (session.results >= limits::kKeptAnswersMax) forget_settled(tables, command, session);

@@ -14,7 +14,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// A segment takes as much of a row as so many extents.
+// A segment takes as much of a row as this many extents.
 constexpr size_t kExtentsPerSegment = 5;
 
 enum class KeyedBy : uint8_t { kNone, kRing, kCustomer };

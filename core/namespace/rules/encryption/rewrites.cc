@@ -74,7 +74,7 @@ void link_rewritten(Tables& tables, const EntryContext& entry, const Version& ol
   tables.put(file, row);
   tables.put(old.directory, old.name, dentry);
   drop_file(tables, entry, slot_of(old.directory), old.dentry.file());
-  // A mount claims an open file only after some seconds. Its writes must not vanish in the old row.
+  // A mount leases an open file only after some seconds. Its writes must not vanish in the old row.
   if (!tables.settings().serves_mounts || old.dentry.noncurrent_since) return;
   auto dropped = tables.file(old.dentry.file());
   if (!dropped) return;

@@ -74,7 +74,7 @@ Result<> RestoredPlace::find_among_versions(const Tables& tables) {
                 shown(restored_->path));
   id_ = Version{.row = {.attributes = attributes_}}.id();
   auto twin = key_->parent() ? History(tables, *key_).find(id_) : std::nullopt;
-  // A directory that somebody made is the null version of its own key, unless a file hides that.
+  // An explicitly made directory is the null version of its own key, unless a file hides that.
   if (twin && twin->is_directory()) twin.reset();
   if (restored_->sequence != 0 && id_ == kNullVersion && key_->parent() &&
       home_of(tables, *key_).directory_counts && !tables.traits(key_->parent()).implied)

@@ -20,7 +20,7 @@ constexpr std::string_view kLeftOver = "left-in-s3-versions";
 // The directories from the bucket down, through kOldVersions.
 struct OldWay {
   std::vector<InodeId> directories;
-  std::vector<std::string> names;  // names[i] lies in directories[i]
+  std::vector<std::string> names;  // names[i] is in directories[i]
 
   bool enter(const Tables& tables, std::string_view name) {
     const auto found = tables.dentry(directories.back(), name);

@@ -41,8 +41,8 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
   return !has_settings || MUTANT("M170");
 }
 
-// One name in this group spares the question to all groups of a striped directory. In a transaction
-// the first of the group's names may have been erased.
+// One name in this group avoids asking all groups of a striped directory. In a transaction the
+// first of the group's names may have been erased.
 bool has_name_in_this_group(const Tables& tables, InodeId directory) {
   if (tables.settings().settings.cluster_version < kAgingVersion ||
       !tables.local().groups().is_striped(directory))

@@ -34,7 +34,8 @@ std::optional<KeyWalk::Candidate> KeyWalk::next(std::string_view prefix) {
     auto& [key, kind] = first.key();
     Ahead& ahead = first.mapped();
     if (key > prefix && !key.starts_with(prefix)) break;
-    if (key.size() > limits::kPathBytesMax && kind != Kind::kStream) continue;  // buried by moves
+    // Made too long by renames.
+    if (key.size() > limits::kPathBytesMax && kind != Kind::kStream) continue;
     if (kind == Kind::kKey) {
       if (key >= floor_) return gather(std::move(key), ahead);
     } else if (ahead.base >= floor_ || floor_.starts_with(ahead.base)) {

@@ -70,7 +70,7 @@ struct JoinedParts {
   std::vector<std::pair<FileHandle, std::vector<Extent>>> parts;
 };
 
-// Nothing: the parts are not those that the sender saw.
+// Returns nothing if the parts are not those that the sender saw.
 Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryContext& entry,
                                               const CompleteMultipart& operation, InodeId upload,
                                               FileRow row) {
@@ -140,8 +140,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginMultipart& 
   if (found.outcome != ObjectOutcome::kDone) return refused(found.outcome);
   const KeyPlace& place = found.place;
   const InodeId bucket = place.bucket();
-  // The first name of the key that is no directory yet, or else its last, decides where it will
-  // lie.
+  // The key's first missing directory, or else its last name, decides the object's group.
   const auto number = choose_uploads_number(tables, bucket, place.directories.back(),
                                             place.names[place.directories.size() - 1]);
   const std::string id = new_upload_id(tables, entry, operation.nonce, number);

@@ -47,7 +47,7 @@ std::optional<Version> first_listed(const History& history, const ObjectsQuery& 
   return current ? current : history.newest_noncurrent();
 }
 
-// False when the page is full.
+// Returns false if the page is full.
 bool list_versions(const Tables& tables, const History& history, const ObjectsQuery& query,
                    const std::string& key, std::optional<Version> version, KeyPage& page) {
   const auto latest = version->is_current() ? std::nullopt : history.latest();

@@ -13,8 +13,8 @@
 namespace dogfs::metadata {
 namespace {
 
-// A file that is opened again and again is never claimed, and the leader may always see it
-// unfinished. A change within this time shows that its writer lives.
+// A file that is opened again and again never gets a lease, and the leader may always see it
+// unfinished. A change within this time shows that its writer is alive.
 constexpr int64_t kLiveWriterSeconds = 15;
 
 bool lacks_claim_of_writer(const FileRow& row) {

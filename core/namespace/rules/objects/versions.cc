@@ -103,7 +103,7 @@ void separate_from_links(Tables& tables, const EntryContext& entry, Version& ver
   drop_file(tables, entry, slot_of(version.directory), linked);
 }
 
-// Makes room for a new latest version, and gives its id. Empty: the bucket never kept versions.
+// Retires the latest version. Returns the next version's id, or "" in a never-versioned bucket.
 std::string retire_latest(Tables& tables, const EntryContext& entry, KeyPlace& place,
                           std::string id) {
   if (!place.keeps_versions()) {

@@ -24,7 +24,7 @@ void BlockTransfer::lends(FileHandle holder, std::span<const Extent> extents) {
   for (const Extent& extent : extents) blocks_[extent.block].lender = holder;
 }
 
-// A holder that has as many bytes as before, but others, must lose its ReferrerRow::ranges.
+// A file with the same byte count but different ranges must lose its ReferrerRow::ranges.
 bool BlockTransfer::is_unchanged(const Tables& tables, const Block& block) {
   const bool has_ranges = tables.settings().settings.cluster_version >= kAgingVersion;
   return std::ranges::equal(block.had, block.has, [&](const auto& before, const auto& after) {
@@ -37,7 +37,7 @@ bool BlockTransfer::is_unchanged(const Tables& tables, const Block& block) {
 
 void BlockTransfer::add_referrers(Tables& tables, BlockId id, const Block& block, BlockRow row) {
   if (!row.shared) {
-    // A lender that had the block, too, may have given it up.
+    // The source of a copy may have dropped the block in this same entry.
     if (block.lender && block.had.empty())
       tables.put(id, block.lender->file, {.home = block.lender->home});
     row.shared = true;

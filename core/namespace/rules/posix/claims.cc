@@ -18,7 +18,7 @@ bool keeps_lapsed_locks(const Tables& tables) {
   return tables.settings().settings.cluster_version >= kRegainedLocksVersion;
 }
 
-// The file's row is all that it reads, so a claim needs no other group for the file's name.
+// Reads only the file's row, so taking a lease never needs the group of the file's name.
 Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const InodeName& name) {
   auto row = tables.file(name.file);
   if (!row || !row->readable() || row->pack || row->posix.link) return obstructed(Obstacle::kStale);
@@ -41,8 +41,8 @@ Result<InodeChanged> claim_file(Tables& tables, const EntryContext& entry, const
   return InodeChanged{.status = status_of(name.file, *row), .claim = claim};
 }
 
-// The leader counts silence from this entry, and only its own group's leader sees the entry. So the
-// claims of other groups are not read.
+// The leader restarts the lease timers at this entry, and only its own group's leader sees the
+// entry. So the leases of other groups are not read.
 InodeChanged renew_claims(const Tables& tables, const EntryContext& entry,
                           const std::vector<FileHandle>& claims) {
   for (const FileHandle claim : claims) {
@@ -91,7 +91,7 @@ bool is_one_owners_list(const std::vector<FileLock>& locks) {
          std::ranges::adjacent_find(locks, is_out_of_order) == locks.end();
 }
 
-// Any claimant may take over a lapsed lock: that range is free, so it could be locked anyway.
+// Any lease holder may take over a lapsed lock: that range is free, so it could be locked anyway.
 Result<InodeChanged> regain_locks(Tables& tables, const EntryContext& entry,
                                   const RegainLocks& operation) {
   if (!is_one_owners_list(operation.locks))

@@ -78,7 +78,7 @@ Result<InodeChanged> create_entry(Tables& tables, const EntryContext& entry,
   FileRow row = published_row(tables, entry, to.layout(), attributes, operation.modified);
   if (operation.type != FileType::kSymlink)
     inherit_acl(tables, found.place.parent(), EntryKind::kFile, row.attributes);
-  drop_foreign_set_id_bits(tables, entry.asker, row.attributes);  // also for the answer
+  drop_foreign_set_id_bits(tables, entry.asker, row.attributes);  // the answer must show this, too
   row.content = operation.target;
   row.posix = {.type = operation.type, .device = operation.device};
   if (operation.modified) row.posix.changed = entry.wall;

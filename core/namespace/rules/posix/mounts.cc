@@ -17,7 +17,7 @@ bool is_evicted_session(const Tables& tables, ClientId client) {
   return found != sessions.end() && found->second.evicted;
 }
 
-// The first row that an operation reads decides which group executes it. That must not be a guard.
+// The first row that an operation reads decides which group executes it. Read the guards later.
 template <class Change>
 void read_subject_of(const Tables& tables, const Change& change) {
   if constexpr (requires { change.inode; }) {

@@ -9,9 +9,9 @@
 namespace dogfs::metadata {
 namespace {
 
-// A row that is split leaves room in its parts.
+// A row is split into parts that are three-quarters full, so that they can grow.
 constexpr size_t kPiecesAfterSplit = limits::kPiecesPerRow * 3 / 4;
-// So many pieces of less than this mean length are merged: at most 256 stay in 4 MiB.
+// This many pieces below this mean length are merged, so at most 256 stay in 4 MiB.
 constexpr size_t kCrowdedPiecesMin = 24;
 constexpr uint64_t kCrowdedPieceBytes = 16 * limits::kKiB;
 
@@ -43,7 +43,7 @@ PieceTree::PieceTree(Tables& tables, const EntryContext& entry, FileHandle file,
       keeps_bytes_(keeps_bytes),
       length_(row.length()) {
   root_ = read(file, row, true);
-  // Before any span is opened, because the pins will share them.
+  // Save pinned contents before any span is opened, because the pins will share the spans.
   if (!keeps_bytes) keep_for_pins();
 }
 
@@ -101,8 +101,8 @@ void PieceTree::replace(uint64_t offset, std::vector<Stretch> stretches) {
   length_ = std::max(length_, end);
 }
 
-// The first span that the range touches gets the new stretches. Spans that lie wholly within the
-// range go without being opened.
+// The first span that the range touches gets the new data. Spans that lie wholly within the range
+// go without being opened.
 void PieceTree::splice(Node& node, FileRange range, std::vector<Stretch> stretches) {
   if (node.is_leaf()) return splice_leaf(node, range, std::move(stretches));
   auto at = node.items.begin();
@@ -125,7 +125,7 @@ void PieceTree::splice(Node& node, FileRange range, std::vector<Stretch> stretch
 
 void PieceTree::splice_leaf(Node& leaf, FileRange range, std::vector<Stretch> stretches) {
   std::vector<Item>& items = leaf.items;
-  // Gives the index of the item that begins at the offset, after it has made such an item.
+  // Splits an item if needed, and returns the index of the item that begins at `offset`.
   const auto split_at = [&items](uint64_t offset) {
     auto at = items.begin();
     for (; at != items.end() && offset >= at->stretch.length(); ++at)
@@ -162,7 +162,7 @@ void PieceTree::note_if_crowded(std::span<const Stretch> stretches, uint64_t off
     crowded_.push_back({offset, length});
 }
 
-// The stretches of a node, after the spans that were opened below it are written.
+// Writes the spans that were opened below the node, and returns the node's data ranges.
 std::vector<Stretch> PieceTree::flatten(Node& node, uint64_t offset) {
   std::vector<Stretch> out;
   for (Item& item : node.items) {
@@ -178,7 +178,7 @@ std::vector<Stretch> PieceTree::flatten(Node& node, uint64_t offset) {
   return out;
 }
 
-// Writes the stretches into one span, or into several of about equal weight.
+// Writes the data ranges into one span, or into several of about equal weight.
 std::vector<Stretch> PieceTree::store_spans(const std::vector<Stretch>& all, FileHandle reused,
                                             uint64_t offset) {
   const size_t weight = weight_of(all);
@@ -207,8 +207,9 @@ std::vector<Stretch> PieceTree::store_spans(const std::vector<Stretch>& all, Fil
   return spans;
 }
 
-// A reader of a row without pieces knows its stored offsets. So the cuts rise also when only those
-// change, which they do with the form of the row, and when encrypted pieces are merged.
+// A reader of a row without pieces knows its stored offsets. So the content generation rises even
+// if only those change, which they do with the form of the row, and when encrypted pieces are
+// merged.
 std::vector<FileRange> PieceTree::store(const std::optional<KeyReference>& key) {
   while (root_.items.size() == 1 && !root_.is_leaf()) {
     Node only = std::move(open(root_, root_.items.front()));

@@ -43,7 +43,7 @@ std::optional<uint64_t> hold_contents(FileHandle file, FileRow& row, uint64_t co
   return found->cuts;
 }
 
-// The row of a pin that is counted has one cut more than the bytes that it holds.
+// A counted pin stores in `cuts` the content generation that it holds, plus one.
 bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const FileRow& pin_row,
                  FileRow& row) {
   if (pin_row.lease() == LeaseKind::kClaim) {

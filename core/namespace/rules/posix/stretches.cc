@@ -61,7 +61,7 @@ void clear_bytes(FileRow& row) {
   row.segments.clear();
 }
 
-// After the content, which lies before them.
+// Call it after the inline content is set, because the extents follow that content.
 void add_extents(FileRow& row, std::span<const Stretch> stretches) {
   for (const Stretch& stretch : stretches) {
     for (Extent extent : stretch.extents) {

@@ -27,10 +27,10 @@
 namespace dogfs::metadata {
 namespace {
 
-// More than the spans of any one entry.
+// An upper bound on the spans that one log entry can create.
 constexpr uint64_t kIdsPerWriteMax = 1 << 16;
 
-// The attributes as the change leaves them, or the obstacle to it.
+// The attributes after a change, or the reason for refusing the change.
 struct ChangedAttributes {
   Obstacle obstacle = Obstacle::kNone;
   InodeAttributes attributes = {};
@@ -256,7 +256,7 @@ class FileWrite {
     if (!only_closes) {
       if (!operation_.bytes || !MUTANT("M3401"))
         row_.modified = operation_.change.modified.value_or(operation_.bytes ? now : row_.modified);
-      // Programs take a file for unchanged while this time stays the same.
+      // Programs assume that a file is unchanged while its ctime is, so the ctime must differ.
       const bool repeats = now == before && now.nanoseconds < INT64_MAX;
       row_.posix.changed = WallTime{now.nanoseconds + (repeats ? 1 : 0)};
       if (row_.posix.changed == row_.modified) row_.posix.changed.reset();
@@ -292,7 +292,7 @@ class FileWrite {
       taken += range.length;
     }
     std::vector<FileRange> crowded = tree.store(operation_.key);
-    // The new blocks are asked first, because the old blocks may belong to other groups.
+    // Check the new blocks first, because the old blocks may belong to other groups.
     if (std::ranges::none_of(payload_->stretches(), [&](const Stretch& added) {
           return has_weakest_block(tables_, row_, added.extents);
         }))

@@ -60,7 +60,7 @@ std::optional<std::string_view> top_name_above(const Tables& tables, InodeId dir
   return tables.unguarded().name_of_directory(above[above.size() - 2]);
 }
 
-// A rename or an import may have left a mark that no group is missing from.
+// A rename or an import may have left a conversion mark that all groups have already finished.
 bool converts_here(const Tables& tables, InodeId directory) {
   const auto row = tables.directory(directory);
   if (!row || !row->conversion) return false;

@@ -21,7 +21,7 @@ placement::Policy stronger_policy(const placement::Policy& first, const placemen
   return first.is_weaker_than(second) ? second : first;
 }
 
-// The strongest demand among the directories of a file's names.
+// The strongest storage policy among the directories of a file's names.
 placement::Policy policy_of_names(const Tables& tables, InodeId directory, const FileRow& row) {
   if (row.posix.place) directory = row.posix.place->directory;
   placement::Policy policy = layout_in(tables, directory).policy;
@@ -31,7 +31,7 @@ placement::Policy policy_of_names(const Tables& tables, InodeId directory, const
   return policy;
 }
 
-// A recoding that has begun was for another mark.
+// Abandons any recoding in progress, because it was for the previous target policy.
 void set_block_mark(const Tables& tables, BlockRow& block, const placement::Policy& policy,
                     std::optional<InodeId> unchecked_from) {
   const bool needed = policy != block.unmarked_policy();
@@ -73,7 +73,7 @@ class BlockMarker {
     rows.progress.waiting = rows.progress.waiting || block->converts_to;
   }
 
-  // Both go on at the offset `from`, and leave the offset of the next step in the progress.
+  // These methods resume at the offset `from`, and store the next step's offset in the progress.
   void mark_extents(FileHandle file, const FileRow& row) {
     for (const Extent& extent : row.extents) {
       if (extent.file_offset + extent.length < from) continue;
@@ -107,8 +107,9 @@ class BlockMarker {
     }
   }
 
-  // A row never claims more than its blocks have. A file that is being written takes an equally
-  // strong policy at once, or its new blocks would keep the conversion from ending.
+  // A file's row never states a stronger policy than its blocks have. A file that is being written
+  // takes an equally strong policy at once, or its new blocks would keep the conversion from
+  // ending.
   void settle(FileHandle file, FileRow row) {
     const bool converted = rows.progress.offset == 0 && !rows.progress.waiting;
     const bool written = row.appends > 0 || row.posix.claims > 0;
@@ -151,7 +152,7 @@ MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
   if (row.pack || row.posix.type != FileType::kRegular) return {};
   const placement::Policy policy =
       step.removed_from.value_or(policy_of_names(tables, step.directory, row));
-  // A removed file may be restored to any place, so it keeps its strength.
+  // A removed file may be restored to any place, so its blocks are never weakened.
   const bool removed = step.removed_from || top_name_above(tables, step.directory) == kTrashName;
   BlockMarker marker(tables, policy, !removed, step.shared_too);
   // Writes keep the offsets of pieces, and bring no weaker block.
@@ -190,13 +191,13 @@ Response apply(Tables& tables, const EntryContext&, const ConvertBlocks& operati
   return store_marked(tables, rows_marked_by(tables, operation));
 }
 
-// No file that demands more can join meanwhile: admission goes by the mark.
+// No file that needs a stronger policy can share the block meanwhile: admission checks the mark.
 Response apply(Tables& tables, const EntryContext&, const CheckDemands& operation) {
   const BlockId id = operation.block;
   auto block = tables.block(id);
   if (!block || block->is_garbage() || !block->unchecked_from) return Done{};
   placement::Policy policy = *block->converts_to;
-  // A snapshot since the mark may have a stronger file that is gone by now.
+  // A snapshot taken since the marking may hold a removed file that needs the stronger policy.
   if (tables.local().snapshots().any()) policy = stronger_policy(policy, block->unmarked_policy());
   // Each file of another group costs a round of the transaction.
   const size_t most = in_transaction(tables) ? 2 : limits::kConversionStepMax;

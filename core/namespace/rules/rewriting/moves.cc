@@ -34,7 +34,7 @@ Result<> check_rewriter(const Asker* asker) {
   return fail(Code::kDenied, "user {} is not allowed to move stored bytes", shown(asker->user));
 }
 
-// Empty: they cannot be counted now. A block with very many files is not worth the entry.
+// The block's files; empty if their live bytes cannot be counted now, or if they are too many.
 std::vector<FileHandle> countable_files(const Tables& tables, BlockId id, FileHandle owner) {
   constexpr size_t kCountedFilesMax = 64;
   const auto block = tables.block(id);
@@ -83,7 +83,7 @@ Result<BlockRow> filled_block(const Tables& tables, const MoveBytes& operation) 
   return *std::move(block);
 }
 
-// False: the source is gone, is being converted, or is to have another storage policy.
+// Returns false if the source is gone, is being converted, or is to have another storage policy.
 Result<bool> may_move_into(const Tables& tables, const BlockRow& target, const MovedRange& range) {
   const auto within = [&](uint64_t offset, uint64_t end) {
     return range.length > 0 && range.length <= end && offset <= end - range.length;
@@ -136,7 +136,7 @@ std::vector<Extent> redirected(const FileRow& row, const RangesByBlock& moved, B
   return out;
 }
 
-// Nothing: the file has none of these bytes any more.
+// The file's row after the move, or nothing if the file no longer uses any moved byte.
 std::optional<FileRow> moved_row(const Tables& tables, FileRow row, const RangesByBlock& moved,
                                  BlockId to, const placement::Policy& policy) {
   if (const auto in_memory = moved.find(BlockId()); in_memory != moved.end()) {

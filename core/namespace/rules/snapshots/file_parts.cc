@@ -34,7 +34,7 @@ constexpr size_t kExtentsOfFilePart = 256;
 
 struct PackedFilePart {
   struct Bytes {
-    FileHandle holder;  // the file or span that had them
+    FileHandle holder;  // the file or span that held these bytes in the snapshot
     std::string row;    // a row with only extents, or with one piece
     auto fields(this auto& self) { return std::tie(self.holder, self.row); }
   };
@@ -76,7 +76,7 @@ FileRow head_of_copy(const FileRow& row) {
           .posix = {.type = row.posix.type, .device = row.posix.device}};
 }
 
-// These two return where the next part begins.
+// Both functions return where the next part begins.
 uint64_t add_extents_to_part(FileHandle file, const FileRow& row, PackedFilePart& part) {
   const size_t first = std::min<uint64_t>(part.from, row.extents.size());
   const auto taken = std::span(row.extents).subspan(first);
@@ -176,7 +176,7 @@ Result<> check_blocks_of_part(const Tables& tables, const FilePart& part) {
   return {};
 }
 
-// The row so far. A file in pieces has yet to get the bytes of this part.
+// The copy's row with this part added. A file in pieces gets the part's bytes later.
 Result<FileRow> row_with_part(const Tables& tables, const EntryContext& entry,
                               const CopyFromSnapshot& operation, const FilePart& part) {
   const auto upload = operation.upload ? tables.file(*operation.upload) : part.head;

@@ -23,7 +23,7 @@ bool hold_for_snapshots(Tables& tables, const EntryContext& entry, BlockId id, B
   return true;
 }
 
-// A copy may have taken the block while the groups were asked, and a newer snapshot that copy.
+// While the groups were asked, a copy may have shared the block and entered a newer snapshot.
 Response apply(Tables& tables, const EntryContext& entry, const FreeHeldBlocks& operation) {
   for (const auto& [id, since] : operation.blocks) {
     auto block = tables.local().owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;

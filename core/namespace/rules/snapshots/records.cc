@@ -35,7 +35,7 @@ int64_t seconds_still_kept(const Tables& tables, const TreeSnapshot& record, Wal
                   until - record.created.seconds() - counted - kKeptSnapshotSlackSeconds);
 }
 
-// The last old rows of a key that is absent today need not say that it was absent.
+// If a key no longer exists, trailing old rows that only record its absence can go.
 void prune_old_row(Tables& tables, const std::string& old) {
   if (!old.starts_with(key::all_old_rows().begin) || !tables.unguarded().tree().find(old)) return;
   tables.store().put_row(old, std::nullopt);

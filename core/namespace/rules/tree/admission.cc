@@ -19,7 +19,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Empty outside buckets.
+// The bucket that contains the path; empty outside buckets.
 std::string_view bucket_of_path(std::string_view path) {
   const size_t end = path.find('/', 1);
   const std::string_view top = path.substr(1, end - 1);
@@ -43,8 +43,8 @@ InodeId nearest_byte_quota(const Tables& tables, const Resolved& place) {
   return {};
 }
 
-// A further name counts no bytes, and inherits them when the first name is removed. So it must not
-// enter a quota, and its first name must not leave it behind. Only further names are counted.
+// An extra hard link counts no bytes, and inherits them when the first name is removed. So it must
+// not enter a quota, and its first name must not leave it behind. Only extra links are counted.
 Result<> admit_links_of_tree(const Tables& tables, const Rename& operation, const Resolved& from,
                              const Resolved& to) {
   const InodeId nearest = nearest_byte_quota(tables, to);
@@ -136,8 +136,8 @@ placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
   return policy;
 }
 
-// The row speaks for the blocks that this entry does not touch. The others are read, because a row
-// from before kAdmissionVersion may overstate them.
+// The row's policy is trusted for the blocks that this entry does not touch. The others are read,
+// because a row from before kAdmissionVersion may overstate them.
 Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const FileRow& source,
                       std::span<const Extent> extents, std::string_view path) {
   TRY_VOID(check_encrypted_for(layout, source, path));

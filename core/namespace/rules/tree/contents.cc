@@ -35,7 +35,7 @@ struct Found {
   Resolved place;
   FileHandle file;
   FileRow row;
-  ChangedFile change = {};  // of a file that is changed or taken
+  ChangedFile change = {};  // set for a file that is changed or consumed
 };
 
 Result<Found> find_file(const Tables& tables, const EntryContext& entry, std::string_view path,
@@ -71,7 +71,7 @@ void put_resized(Tables& tables, const EntryContext& entry, Found& found) {
   tables.resize(found.place.parent(), found.file, found.row);
 }
 
-// What is appended to has no length that could be cut, joined or copied.
+// A file with an open append block has no fixed length to truncate, join or copy.
 Result<> check_sealed(const FileRow& row, std::string_view path) {
   if (!row.unsealed()) return {};
   return fail(Code::kUnavailable,
@@ -88,7 +88,7 @@ std::vector<Extent> cut(const std::vector<Extent>& extents, uint64_t length) {
   return out;
 }
 
-// Of a file in pieces, or a file whose pins keep its bytes.
+// Truncates a file in pieces, or a file whose pins keep its bytes.
 Response cut_in_place(Tables& tables, const EntryContext& entry, Found& found, uint64_t length) {
   if (length == found.row.length()) return Done{};
   if (found.change.stays())
@@ -144,7 +144,7 @@ bool may_have_moved_head(const Tables& tables, const FileRow& row) {
          tables.settings().inline_bytes_accepted() >= limits::kMovedInlineBytesMin;
 }
 
-// The target's row as it will be, but for who refers to what.
+// The target's row after the concatenation. The references of its blocks are not updated.
 Result<FileRow> joined(const Tables& tables, const Found& target,
                        const std::vector<Found>& sources) {
   FileRow row = target.row;
@@ -230,7 +230,7 @@ Result<> check_quota_of_join(const Tables& tables, const Found& target,
   return check_quota_of_moves(tables, moves, target.place.parent(), {});
 }
 
-// A copy has the attributes of its source, but for its lock, the id of its upload and, in another
+// A copy has the attributes of its source, except its lock, the id of its upload and, in another
 // bucket, its ACL.
 InodeAttributes attributes_of_copy(const Tables& tables, const Copy& operation, FileRow source) {
   if (operation.attributes) return *operation.attributes;
@@ -264,7 +264,7 @@ void hand_over(Tables& tables, const std::vector<Extent>& extents, InodeId from,
       tables.store().note_cut(extent.block, to);
     // A copy out of a tree snapshot has to find the block's new file.
     if (tables.local().snapshots().any()) share_block(tables, extent.block, to, to);
-    if (!tables.referrer(extent.block, from)) continue;  // not shared: the one referrer has no row
+    if (!tables.referrer(extent.block, from)) continue;  // an unshared block has no referrer rows
     tables.erase(key::referrer(extent.block, from));
     tables.put(extent.block, to.file, {.home = to.home});
   }

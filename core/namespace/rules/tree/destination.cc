@@ -115,7 +115,7 @@ std::optional<FileRow> Destination::replaced_row(const Tables& tables) const {
 Result<InodeAttributes> Destination::attributes(const Tables& tables, const EntryContext& entry,
                                                 InodeAttributes asked, Origin origin) {
   origin_ = origin == Origin::kSnapshot ? Origin::kOwn : origin;
-  // A put passes on the attributes of the file that it replaces, whose bytes were others.
+  // A put may copy the replaced file's attributes, but a capability must not survive new content.
   if (origin == Origin::kRequest) asked.protection.drop_capability();
   const bool of_other_file = origin == Origin::kSource;
   // S3 cannot name a mode, so a put of an object has one only from the source of a copy.

@@ -93,7 +93,7 @@ void change_label(std::vector<Label>& labels, const LabelChange& change) {
   }
 }
 
-// What only the owner may change, and what nobody may.
+// Refuses changes that only the owner may make, and attempts to give the inode away.
 Result<> check_ownership(const Asker& asker, const InodeAttributes& old,
                          const SetAttributes& operation) {
   const bool gives_away = operation.owner && *operation.owner != old.owner;

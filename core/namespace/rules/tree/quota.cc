@@ -12,7 +12,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// The log waits while a name is looked for.
+// Bounds the search for a directory's name, which blocks the apply loop.
 constexpr size_t kNamesTriedMax = 1000;
 
 struct Need {
@@ -21,7 +21,7 @@ struct Need {
   uint64_t more = 0;
 };
 
-// What does not fit, if anything.
+// Returns the shortfall if the change exceeds the limit `most`.
 std::optional<Need> excess(const std::optional<uint64_t>& most, uint64_t used, uint64_t more,
                            uint64_t less) {
   if (!most || more <= less) return std::nullopt;
@@ -45,7 +45,7 @@ std::optional<std::string> name_of(const Tables& tables, InodeId directory) {
   return std::nullopt;
 }
 
-// In quotes; nothing when it lies among too many others.
+// The directory's quoted path; nothing if finding a name would take too long.
 std::optional<std::string> path_of(const Tables& tables, InodeId directory) {
   std::string path;
   for (; directory != kRootDirectory; directory = tables.parent(directory)) {

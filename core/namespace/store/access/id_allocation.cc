@@ -129,7 +129,7 @@ Slot slot_of_name(const Tables& tables, InodeId directory, std::string_view name
   return slot_of_name(directory, tables.unguarded().shared(directory), name);
 }
 
-// In a partitioned cluster the group that has the row takes a file or a tree apart.
+// In a partitioned cluster the group that has the row frees a removed file or tree.
 Slot outbox_slot(const Tables& tables, Slot applied_in, InodeId dropped) {
   return tables.local().partitioned() ? slot_of(dropped) : applied_in;
 }

@@ -13,8 +13,9 @@
 namespace dogfs::metadata {
 namespace {
 
-// A transaction notes its cuts only in its view, so each group finds them again in the written
-// rows. From kAgingVersion on, the transaction has counted the blocks of other groups itself.
+// A transaction notes truncated blocks only in its view, so each group finds them again in the
+// written rows. From kAgingVersion on, the transaction has counted the blocks of other groups
+// itself.
 void note_installed_cuts(RowStore& store, const RowWrite& write) {
   if (key::tag_of(write.key) != Tag::kFile || !write.value || !peek_changed(*write.value)) return;
   const FileHandle file = file_in(*key::parse(write.key));

@@ -11,7 +11,7 @@
 
 namespace dogfs::metadata {
 
-// A long first extent waits until half as much has come behind it. So a byte of a slow log is
+// A long first extent waits until half its length has been appended. So a byte of a slow log is
 // written a few times, and not again for every few lines.
 std::span<const Extent> tiny_run(std::span<const Extent> extents) {
   constexpr uint64_t kAlwaysJoinedBytes = 32 * limits::kKiB;
@@ -144,8 +144,8 @@ void RewriteIndex::account_file(FileHandle file, std::string_view value, int sig
   note(RewriteReason::kSlowLog, key, sign, {now, file});
 }
 
-// The copy of a cut file counts no changes, so it is found by its referrer rows.
-// Each block of another group costs a transaction, which is spent only once, for the upgrade.
+// The copy of a truncated file counts no changes, so it is found by its referrer rows. Each block
+// of another group costs a transaction, which is spent only once, for the upgrade.
 void RewriteIndex::find_cuts(const BTreeView& rows) {
   const auto settings = rows.find(key::settings());
   const bool awaits_upgrade =

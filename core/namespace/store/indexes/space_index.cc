@@ -61,7 +61,7 @@ uint64_t placed_among(const std::vector<ShardRow>& shards) {
       shards, [](const ShardRow& shard) { return static_cast<bool>(shard.node); }));
 }
 
-// The metadata do not know the length of an open log, but they know how far files have claimed it.
+// The metadata do not know the length of an open log, but they know how far files have used it.
 void count_space_of_block(SpaceCounts& counts, const BlockRow& block, int sign) {
   if (block.is_garbage()) return;
   if (block.state == BlockState::kOpen) return count(counts.allocated_bytes, sign, block.length);

@@ -19,7 +19,7 @@ OldRow as_old_row(LocalRows rows, const key::Parsed& key, std::optional<std::str
   return row;
 }
 
-// A conversion lowers a file's row, and then its blocks, which the old rows may name, too.
+// A conversion weakens a file's policy, and then its blocks, which the old rows may use, too.
 void lower_old_policies(RowStore& store, const std::string& key, const placement::Policy& policy) {
   const std::string first = key::old_row(key, 0);
   std::vector<std::pair<std::string, std::string>> rows;
@@ -46,7 +46,7 @@ void keep_old_row(RowStore& store, const std::string& key, std::optional<std::st
     if (value.empty() && MUTANT("M4503")) return;
     return store.write_old_row(old, value);
   }
-  // A row that came after the newest snapshot leaves nothing behind.
+  // A row that was created after the newest snapshot leaves no old row when erased.
   if (!goes || !at.value().empty()) return;
   const std::string absence(at.key());
   at.next();
@@ -99,7 +99,7 @@ bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& p
   // Mutant M5702: a snapshot names the storage policy from before a conversion.
   if (parsed.tag != Tag::kFile || !stays || MUTANT("M5702")) return true;
   const placement::Policy policy = peek_file_policy(*after);
-  // A copy that returns to this group may have been lowered elsewhere.
+  // A copy that returns to this group may have got a weaker storage policy elsewhere.
   if (before ? policy.is_weaker_than(peek_file_policy(*before)) : !rows.owns(file_in(parsed).file))
     lower_old_policies(store, key, policy);
   return true;
