@@ -28,7 +28,7 @@ struct BlockingPool::State {
   const size_t threads_max;
   const std::shared_ptr<Gate> gate;
   const std::shared_ptr<const void> held;
-  std::mutex mutex;  // of all that follows
+  std::mutex mutex;  // guards the members below
   std::condition_variable changed;
   std::deque<Entry> waiting;
   size_t threads = 0;
@@ -48,7 +48,7 @@ void BlockingPool::State::serve(std::shared_ptr<State> state) {
     lock.unlock();
     const bool begun = state->gate->enter();
     if (begun) next.job->run();
-    next.job.reset();  // with the file it worked on, if nobody else has it
+    next.job.reset();  // also closes the job's file, unless it is shared
     if (begun) state->gate->leave(next.op);
     lock.lock();
   }
@@ -59,7 +59,7 @@ BlockingPool::BlockingPool(size_t threads_max, std::shared_ptr<Gate> gate,
                            std::shared_ptr<const void> held)
     : state_(std::make_shared<State>(threads_max, std::move(gate), std::move(held))) {
   const std::lock_guard lock(state_->mutex);
-  State::start_thread(state_);  // one there is always
+  State::start_thread(state_);  // the pool always has at least one thread
 }
 
 BlockingPool::~BlockingPool() {
@@ -76,7 +76,7 @@ void BlockingPool::run(std::shared_ptr<Job> job, size_t, OperationRef op) {
     try {
       State::start_thread(state_);
     } catch (const std::system_error&) {
-      --state_->threads;  // the machine is short of them: those that are there do it
+      --state_->threads;  // no thread is available: the existing threads run the job
     }
   }
   lock.unlock();  // else the thread would wake only to wait for the lock

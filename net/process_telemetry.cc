@@ -77,7 +77,7 @@ void ProcessTelemetry::keep(LogRecord record) {
 
 std::vector<LogRecord> ProcessTelemetry::records(uint64_t after, bool requests, size_t most) const {
   const std::scoped_lock lock(mutex_);
-  if (after > last_number_) after = 0;  // of an earlier life, before the clock was set back
+  if (after > last_number_) after = 0;  // a number from an earlier run, before the clock went back
   const auto behind = [&](const Ring& ring) {
     return std::ranges::upper_bound(ring.records, after, {}, &LogRecord::number);
   };

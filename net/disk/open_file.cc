@@ -80,7 +80,7 @@ Result<Buffer> OpenFile::read(uint64_t offset, size_t length) const {
   UNREACHABLE();
 }
 
-// Whole blocks around what is wanted, into memory that begins where one may.
+// Reads the whole device blocks around the range into aligned memory, as direct I/O requires.
 Result<Buffer> OpenFile::read_directly(uint64_t offset, size_t length) const {
   const uint64_t begin = round_down(offset);
   const size_t wanted = round_up(offset + length) - begin;
@@ -137,7 +137,7 @@ std::optional<Buffer> OpenFile::read_cached(uint64_t offset, size_t length) cons
     const ssize_t count =
         preadv2(descriptor_, &piece, 1, static_cast<off_t>(offset + done), RWF_NOWAIT);
     if (count < 0) return std::nullopt;
-    // Some kernels (Linux 5.9 and 5.10) say 0 where they would have to wait, too.
+    // Some kernels (Linux 5.9 and 5.10) also return 0 where they would have to wait.
     if (count == 0 && !ends_by(offset + done)) return std::nullopt;
     if (count == 0) break;
     done += static_cast<size_t>(count);
@@ -187,7 +187,7 @@ Result<void> OpenFile::write(uint64_t offset, Buffer bytes) const {
     if (count < 0) return system_failure(errno, "write", path_);
     done += static_cast<size_t>(count);
   }
-  // An error of what it begins shows at the sync, which every writer does.
+  // Start writeback. Any error shows up at the sync, which every writer does.
   if ((written_bytes_ += done) >= kWriteBackBytes) {
     written_bytes_ = 0;
     sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE);

@@ -59,8 +59,8 @@ bool reads_directly([[maybe_unused]] int descriptor) {
   return true;
 }
 
-// Of a file that was opened for direct input, if its file system did not refuse that. Some take it
-// and read through memory without a word.
+// Chooses how to read a file that was opened for direct I/O. Some file systems refuse O_DIRECT, and
+// some accept it but still read through the page cache.
 OpenFile::Source choose_source(int descriptor) {
   const int flags = descriptor < 0 ? 0 : fcntl(descriptor, F_GETFL);
   if ((flags & O_DIRECT) != 0 && reads_directly(descriptor)) return OpenFile::Source::kDevice;
@@ -68,7 +68,7 @@ OpenFile::Source choose_source(int descriptor) {
   return OpenFile::Source::kPagesAnew;
 }
 
-// The kernel has all that it needs to know here, or on a disk of this machine.
+// Whether the directory is on a local file system that neither the network nor FUSE serves.
 bool asks_nobody(const std::string& directory) {
   const std::string type = file_system_type(directory);
   return !is_network_file_system(type) && !is_served_by_program(type);
@@ -95,7 +95,7 @@ Result<void> sync_parent(const std::string& path) {
 
 Result<std::shared_ptr<RootDirectory>> RootDirectory::open(std::string path) {
   if (path.empty()) return std::shared_ptr<RootDirectory>(new RootDirectory(nullptr));
-  // Made only when it is missing: on a disk that hangs, mkdir(2) would wait for it in any case.
+  // Create the directory only if it is missing: on a hung disk, mkdir(2) would always block.
   int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0 && errno == ENOENT) {
     if (mkdir(path.c_str(), kDirectoryMode) != 0 && errno != EEXIST)
@@ -165,7 +165,7 @@ Result<std::shared_ptr<OpenFile>> RootDirectory::open_file(std::string path, Ope
 std::shared_ptr<OpenFile> RootDirectory::open_cached(const std::string& path) const {
   if (!is_local_ || !check_path(path)) return nullptr;
   open_how how{};
-  // Files never block; a fifo would.
+  // O_NONBLOCK does not affect regular files, but keeps a FIFO from blocking the open.
   how.flags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NOATIME | O_NONBLOCK;
   how.resolve = RESOLVE_CACHED;
   const long descriptor =

@@ -10,7 +10,7 @@ namespace {
 
 void add_along(std::filesystem::path directory, const std::filesystem::path& cgroup,
                std::vector<std::filesystem::path>& out) {
-  if (std::ranges::count(cgroup, "..") > 0) return;  // it lies outside of what is mounted
+  if (std::ranges::count(cgroup, "..") > 0) return;  // the cgroup is outside the mount
   out.push_back(directory);
   for (const auto& name : cgroup.relative_path()) out.push_back(directory /= name);
 }

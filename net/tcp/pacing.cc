@@ -10,7 +10,7 @@
 namespace dogfs::net {
 namespace {
 
-// Every kernel has it, and by default allows it to every user (tcp(7)).
+// Every kernel has Reno, and by default allows it to every user (tcp(7)).
 constexpr std::string_view kUnpacedControl = "reno";
 
 bool set_congestion_control(int socket, std::string_view name) {

@@ -9,7 +9,7 @@
 namespace dogfs::net {
 namespace {
 
-constexpr auto kAttemptDelay = std::chrono::milliseconds(250);  // as the RFC recommends
+constexpr auto kAttemptDelay = std::chrono::milliseconds(250);  // as RFC 8305 recommends
 constexpr size_t kAttemptsMax = 16;
 
 }  // namespace

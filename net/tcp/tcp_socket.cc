@@ -48,7 +48,7 @@ Received receive(int socket, asio::mutable_buffer into, int flags) {
   return {.count = static_cast<size_t>(count), .emptied = left == 0};
 }
 
-// Also after a failure, which the next write tells.
+// Also true after a socket error, which the next write reports.
 bool is_writable(int socket) {
   pollfd asked{.fd = socket, .events = POLLOUT, .revents = 0};
   return ::poll(&asked, 1, 0) != 0;
@@ -106,18 +106,18 @@ struct TcpSocket::State : std::enable_shared_from_this<State> {
   asio::mutable_buffer into;  // empty: the reader only waits for bytes
   bool peeks = false;
   bool watches_bytes = false;
-  bool empty = false;     // a read would be in vain, until the reactor says otherwise
+  bool empty = false;     // a read would block, until the reactor reports readiness
   bool troubled = false;  // an error may wait behind the last byte
 
   OperationRef writer;
   std::array<asio::const_buffer, Stream::kGatherMax> from;
-  size_t from_count = 0;  // 0: the writer only waits for room
+  size_t from_count = 0;  // 0: the writer only waits for buffer space
   size_t unsent_max = 0;
   bool watches_room = false;
 };
 
 void TcpSocket::State::serve_reader() {
-  if (!operations.pending(reader) || empty) return;  // the memory may be gone
+  if (!operations.pending(reader) || empty) return;  // the reader's buffer may be gone
   if (into.size() == 0) return operations.complete(reader, {});
   const Received got = receive(socket.native_handle(), into, peeks ? MSG_PEEK : 0);
   if (must_wait(got.error)) return await_bytes();

@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kPemBytesMax = size_t{16} << 20;
 
-// Without indentation and comments.
+// Returns the PEM text without indentation and comments.
 Result<std::string> plain_pem(std::string_view bytes) {
   // A sequence of ASN.1 whose length takes one or two more bytes.
   if (bytes.starts_with("\x30\x81") || bytes.starts_with("\x30\x82"))

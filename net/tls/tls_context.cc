@@ -42,7 +42,7 @@ void use_shared_ticket_keys(SSL_CTX* context, const std::string& files) {
 
 }  // namespace
 
-// Through links, as certbot and Kubernetes change those.
+// Follows symbolic links, because certbot and Kubernetes renew certificates by changing links.
 std::string TlsServer::stamp() const {
   std::string out;
   for (const std::string* path : {&certificate_, &key_})
