@@ -23,16 +23,16 @@ namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 using nlohmann::json;
 
-// What follows the file of a snapshot (the log is cut, old files go) counts as part of it.
+// The cleanup after a Raft snapshot (log truncation, removal of files) counts as part of it.
 constexpr auto kAfterSnapshot = std::chrono::milliseconds(300);
 constexpr uint64_t kFilesToReturn = 100'000;
-constexpr double kLoadSeconds = 2;  // of one stretch of load beside something else
+constexpr double kLoadSeconds = 2;  // the duration of one period of background load
 constexpr auto kCatchUpLimit = std::chrono::seconds(120);
 
 // Whether any server is writing a snapshot, or was a moment ago.
 class SnapshotWatch {
  public:
-  // Of all but the server `gone`, whose unfinished file stays as it is.
+  // Watches all servers except `gone`, whose unfinished file stays as it is.
   explicit SnapshotWatch(const LocalCluster& cluster, const std::string& gone = {}) {
     for (const auto& node : cluster.nodes())
       if (node.metadata() && node.name != gone)
@@ -93,7 +93,7 @@ double seconds_since(Clock::time_point start) {
 }
 
 Result<void> GrowthBench::create() {
-  TRY_VOID(metadata_figures(dogfs_->cluster()));  // turns count from here
+  TRY_VOID(metadata_figures(dogfs_->cluster()));  // resets the longest event-loop turn
   SnapshotWatch watch(dogfs_->cluster());
   TRY(load, dogfs_->load(MetadataWork::kCreate, options_.in_flight, signal_));
   TRY(figures, load.run(options_.in_flight,

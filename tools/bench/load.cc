@@ -73,7 +73,7 @@ Result<int> connect_to(const Address& address) {
 
 }  // namespace
 
-// A connection with its dialect, and since when each of its operations is under way.
+// A connection with its dialect, and the start times of its operations in flight.
 struct Load::Line {
   Line(int descriptor, std::unique_ptr<Dialect> spoken)
       : fd(descriptor), dialect(std::move(spoken)) {}
@@ -95,7 +95,7 @@ struct Load::Line {
     return {};
   }
 
-  // False when nothing more is there.
+  // Returns false if no more bytes are available.
   Result<bool> read() {
     const size_t before = in.size();
     in.resize(before + kReadBytes);
@@ -141,7 +141,7 @@ Result<Load> Load::connect(const Address& address, std::vector<std::unique_ptr<D
   return load;
 }
 
-// Sends what waits, takes what came, and begins what may be begun; waits for something to come.
+// One poll round: sends pending bytes, waits for input, handles it, and begins new operations.
 Result<void> Load::move_bytes(int timeout_ms) {
   std::vector<pollfd> polled;
   for (const auto& line : lines_) {

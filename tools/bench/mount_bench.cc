@@ -33,7 +33,7 @@ namespace dogfs::tool {
 namespace {
 
 constexpr uint64_t kRandomWriteBytes = 4 * limits::kKiB;
-// As a database would, so that the mount cannot gather a whole file's writes in its memory.
+// Sync as a database would, so that the mount cannot buffer all writes to a file.
 constexpr uint64_t kRandomWritesPerSync = 64;
 
 Task<Result<void>> ask_counters(nodes::Client& client, metadata::Counters& counters) {
@@ -180,7 +180,7 @@ class MountBench {
     return {};
   }
 
-  // Writes a second.
+  // Returns the number of random writes per second.
   Result<double> write_randomly(const std::filesystem::path& path, uint64_t size) {
     const int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
     const auto begin = std::chrono::steady_clock::now();

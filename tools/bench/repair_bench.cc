@@ -26,7 +26,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr uint32_t kRepairSources = 4;  // shards that a lost one is made of, in rs-4-2
+constexpr uint32_t kRepairSources = 4;  // shards read to rebuild one lost shard of rs-4-2
 constexpr uint32_t kNullSinks = 6;
 constexpr uint32_t kRepairBenchWriters = 4;
 constexpr uint32_t kReaders = 16;
@@ -35,9 +35,9 @@ constexpr double kShareOfCapacity = 0.2;
 constexpr double kWarmSeconds = 4;
 constexpr double kRepairLimitSeconds = 3600;
 
-// What the leader says of the repair, looked at from time to time.
+// The progress of the repair, as polled from the leader.
 struct Progress {
-  bool noticed = false;  // that something is missing
+  bool noticed = false;  // the leader has noticed missing shards
   bool repairing = false;
   bool ended = false;
   uint64_t repaired_before = 0;
@@ -127,7 +127,7 @@ class RepairBench {
     co_return bytes;
   }
 
-  // Kills the next servers and deletes what they have. The bytes of their shards come out.
+  // Kills the next servers and deletes their data. Returns the size of their shards.
   Result<uint64_t> lose() {
     uint64_t bytes = 0;
     std::vector<LocalNode> chunks;
@@ -170,7 +170,7 @@ class RepairBench {
                  !progress.repairing) {
         progress.begun = env.now();  // nothing is done before the servers count as dead
       } else {
-        // The count of missing blocks follows only with the leader's next survey.
+        // The count of missing blocks follows only with the leader's next scan.
         progress.repairing = true;
         if (std::exchange(progress.repaired, repaired) != repaired) progress.done = env.now();
         progress.ended = *missing == 0;
@@ -183,7 +183,7 @@ class RepairBench {
     TRY(bytes, lose());
     Progress progress;
     TRY_VOID(wait(progress));
-    // What was read, and what was written, of the same bytes.
+    // The baseline reads and writes as many bytes as the repair did.
     TRY(written, null_system_.put(bytes));
     TRY(read, null_system_.get(bytes, kRepairSources));
     const double null_seconds = written / kNullSinks + read;

@@ -8,7 +8,7 @@
 namespace dogfs {
 namespace {
 
-// Files that are appended to stay open, up to so many.
+// The most files that are kept open for appends.
 constexpr size_t kAppendersMax = 256;
 
 template <class T>

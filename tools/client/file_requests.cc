@@ -31,7 +31,7 @@ class LentBytes final : public nodes::ByteSource {
   std::string_view rest_;
 };
 
-// Has room for all bytes of the read.
+// Writes into the caller's buffer, which must be large enough for the whole read.
 class LentMemory final : public nodes::ByteSink {
  public:
   explicit LentMemory(char* into) : into_(into) {}
@@ -117,7 +117,7 @@ Task<Result<void>> make_directories_above(Worker& worker, std::string path) {
   co_return fail(std::move(made).error());
 }
 
-// Asks first, because the directory is mostly there, and a question costs no log entry.
+// Checks first, because the directory usually exists, and a query costs no log entry.
 Task<Result<void>> prepare_directory(Worker& worker, std::string path, bool parents) {
   const std::string directory = directory_above(path);
   const auto found = co_await worker.client().attributes(directory);
@@ -158,7 +158,7 @@ Outcome put_stream(Worker& worker, std::string path, nodes::ByteSource& source,
   co_return Reply();
 }
 
-// Finds now most of what would refuse the commit, before the program has made all its bytes.
+// Detects most causes of a failed commit early, before the program has produced all its bytes.
 Outcome begin_upload(Worker& worker, std::string path, WriteOptions given) {
   CO_TRY(options, put_options_of(given));
   const auto found = co_await worker.client().attributes(path);

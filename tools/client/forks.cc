@@ -21,7 +21,7 @@ namespace {
 // ours.
 constexpr auto kRestPatience = std::chrono::seconds(1);
 
-// Holds the threads that come to it.
+// A barrier at which the clients' threads wait during a fork.
 class ForkGate {
  public:
   void rest() {

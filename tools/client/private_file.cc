@@ -14,7 +14,7 @@
 namespace dogfs {
 namespace {
 
-// A longer list cannot be read, and so counts as open.
+// A longer ACL cannot be read, so its file counts as not private.
 constexpr size_t kAclEntriesMax = 32;
 
 struct StoredAcl {

@@ -18,7 +18,7 @@ namespace dogfs {
 namespace {
 
 constexpr size_t kGrownLoginBytesMax = 32 << 10;
-// A client that looks for its cluster calls all of them at once.
+// The limit for saved servers, because a client that looks for its cluster calls all at once.
 constexpr size_t kProfileMembersTriedMax = 32;
 
 std::string missing_server_lines(const std::filesystem::path& file,

@@ -17,7 +17,7 @@
 namespace dogfs {
 namespace {
 
-// One more than can compute, for a program's stream that blocks. A program may have a client in
+// One thread per core, plus one for a program's stream that blocks. A program may have a client in
 // each of many processes, so a large machine does not get a thread for each core.
 size_t compute_threads_of_client() { return std::min(net::usable_cores(), 16U) + 1; }
 

@@ -29,7 +29,7 @@ struct ObjectShape {
   const char* name;
   uint64_t bytes;
   uint32_t threads;
-  uint64_t each;  // objects of a thread
+  uint64_t each;  // objects per thread
 
   double objects() const { return static_cast<double>(threads * each); }
 };
@@ -144,7 +144,7 @@ class GatewayBench {
     return compare(kLargeObjects, false, put_in_each_round ? stores_.rounds() : 1, relay.get());
   }
 
-  // The rounds use so many `sets` of objects in turn.
+  // The rounds rotate through `sets` sets of objects.
   Result<void> compare(const ObjectShape& shape, bool put, uint32_t sets = UINT32_MAX,
                        const PlainRelay* relay = nullptr) {
     std::vector<double> native;
@@ -179,8 +179,8 @@ class GatewayBench {
     return {};
   }
 
-  // Anywhere in the large objects of the first round. No range comes twice, so the gateway's cache
-  // has none of them.
+  // Reads random ranges of the large objects of the first round. No range comes twice, so the
+  // gateway's cache has none of them.
   Result<void> ranges() {
     constexpr uint64_t kBytes = 64 * limits::kKiB;
     constexpr uint32_t kRanges = 2000;
@@ -242,7 +242,7 @@ class GatewayBench {
     return {};
   }
 
-  // Compare and swap: who loses reads the tag again. No tag may be replaced twice.
+  // Compare and swap: a client that loses reads the ETag again. No ETag may be replaced twice.
   Result<void> conditional_writes() {
     constexpr uint32_t kClients = 16;
     constexpr uint32_t kTurns = 500;
@@ -330,7 +330,7 @@ Result<void> measure_gateway(Output& output, const GatewayBenchOptions& options,
 }  // namespace
 
 Result<void> run_gateway_bench(Output& output, const GatewayBenchOptions& options, int& signal) {
-  const HeldSignals signals;  // outlives all that has to be cleaned up
+  const HeldSignals signals;  // declared first, so it outlives all cleanup
   TRY(place, Workplace::make(options.directory));
   TRY(cluster, LocalCluster::create(
                    place.path() / "cluster",

@@ -27,7 +27,7 @@ struct S3Connection::State {
   using Tcp = asio::ip::tcp;
   static constexpr size_t kReadAtOnce = size_t{64} * 1024;
 
-  // These throw what the socket does.
+  // These methods throw the socket's exceptions.
   Result<nodes::S3Answer> ask(const nodes::S3Request& request,
                               std::optional<std::string_view> expected) {
     namespace beast_http = boost::beast::http;
@@ -55,7 +55,7 @@ struct S3Connection::State {
     return answer;
   }
 
-  // By default looks at some of every page, as the sink of the native client does.
+  // By default compares a sample of every page, as the sink of the native client does.
   bool reads(std::string_view expected) {
     constexpr size_t kPage = 4096;
     const size_t sample = compare == Compare::kAllBytes ? kPage : 16;

@@ -25,7 +25,7 @@ constexpr uint32_t kWritersAtOnce = 8;
 constexpr uint64_t kFolders = 200;
 constexpr uint64_t kKeysOfFolder = 11;
 constexpr uint64_t kKeysInFoldersPage = 300;
-constexpr uint64_t kKeysInTurn = 64;  // rows that come back to keys or folders have so many
+constexpr uint64_t kKeysInTurn = 64;  // the keys or folders that a cycling workload uses
 constexpr uint64_t kRangedObjects = 8;
 constexpr uint64_t kFirstPartBytes = 5 * limits::kMiB;  // the least that S3 allows
 constexpr uint64_t kLastPartBytes = 64 * limits::kKiB;
@@ -60,7 +60,7 @@ Result<uint64_t> count_out(CostScene& scene, uint64_t count, const NumberedReque
   return count;
 }
 
-// For the seconds of a round. Each number comes once.
+// Repeats the request for the duration of a round. Each request gets a unique number.
 Result<uint64_t> repeat(CostScene& scene, uint32_t threads, const NumberedRequest& request) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::duration<double>(scene.seconds);
   std::atomic<uint64_t> next = 0;

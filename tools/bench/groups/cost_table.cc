@@ -19,7 +19,7 @@ namespace dogfs::tool {
 namespace {
 
 constexpr double kCostRoundSeconds = 0.3;
-constexpr double kIdleRounds = 7;  // idle time is measured for so many times the seconds of a round
+constexpr double kIdleRounds = 7;  // the idle measurement lasts as long as this many rounds
 constexpr double kCalmSeconds = 0.08;
 constexpr double kCalmSlackUs = 2000;  // heartbeats do not fall evenly into so short a time
 constexpr int kCalmLooksMax = 60;

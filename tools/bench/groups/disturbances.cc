@@ -20,7 +20,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr Duration kCalmBefore = 1s;  // the clients find their groups
+constexpr Duration kCalmBefore = 1s;  // time for the clients to find their groups
 constexpr Duration kReturnLimit = 1800s;
 constexpr Duration kAskReturnedEvery = 20ms;
 
@@ -127,7 +127,7 @@ Task<> look_for_marks(Nursery& children, Env& env, nodes::Client& client, uint32
   }
 }
 
-// Stale reads are answered by the server that is asked, as far as it has come.
+// Stale reads are answered by the server that is asked, from its own applied state.
 Task<Result<void>> wait_for_marks(Env& env, LocalCluster cluster, LocalNode server) {
   nodes::ClientOptions options = ClusterTarget::of(cluster).client_options();
   options.metadata = {server.address};

@@ -26,7 +26,7 @@ constexpr uint64_t kTopRenames = 20;  // even, so that the directory gets its na
 constexpr uint64_t kStatsMax = 1'000'000;
 constexpr double kIdleStretches = 5;  // an idle server uses little CPU time
 
-// What the metadata servers used between two looks.
+// The resources that the metadata servers used between two samples.
 struct ServerCosts {
   double busiest_cpu_us = 0;
   double all_cpu_us = 0;
@@ -65,8 +65,7 @@ struct WrittenSnapshot {
   double seconds = 0;
 };
 
-// From the birth of the file to its last write. The time is 0 where the file system keeps no
-// births.
+// Times the file from its creation to its last write; 0 if the file system has no birth times.
 WrittenSnapshot largest_snapshot(GroupedCluster& cluster) {
   const auto in_seconds = [](const statx_timestamp& time) {
     return static_cast<double>(time.tv_sec) + time.tv_nsec / 1e9;

@@ -1,5 +1,5 @@
 // The rate of a gateway's puts and gets in three groups, before and after the fourth has lost its
-// quorum. Both measurements have as many live servers, and as many live members in the sound
+// quorum. Both measurements have as many live servers, and as many live members in the healthy
 // groups:
 //
 //                       members       live before   live after
@@ -54,7 +54,7 @@ Task<Result<void>> move_group(Env& env, nodes::GroupAdmin& admin, GroupId group,
   co_return co_await nodes::wait_for_groups(env, admin, kArrangeLimit, arrived);
 }
 
-// Until exactly the group `lost` has no leader, and no leader has changed for a while.
+// Waits until exactly the group `lost` has no leader, and no leader has changed for a while.
 Task<Result<void>> wait_for_leaders(Env& env, nodes::GroupAdmin& admin,
                                     std::optional<GroupId> lost) {
   std::map<GroupId, Term> terms;
@@ -70,8 +70,8 @@ Task<Result<void>> wait_for_leaders(Env& env, nodes::GroupAdmin& admin,
 }
 
 struct CallerCounts {
-  std::atomic<uint64_t> done = 0;     // in sound groups, within the measured time
-  std::atomic<uint64_t> failed = 0;   // in sound groups, at any time
+  std::atomic<uint64_t> done = 0;     // requests to healthy groups, within the measured time
+  std::atomic<uint64_t> failed = 0;   // requests to healthy groups, at any time
   std::atomic<uint64_t> refused = 0;  // requests to the lost group
   double seconds = 0;                 // in which `done` was counted
 };
@@ -124,7 +124,7 @@ class LossTrial {
         .body = Buffer::take(std::string("x"))};
   }
 
-  // Each caller takes the sound groups in turn: a put, and a get of the same key.
+  // Each caller takes the healthy groups in turn: a put, and a get of the same key.
   Result<void> call_sound_groups(S3Connection& connection, uint32_t caller, CallerCounts& counts) {
     for (uint64_t turn = 0; std::chrono::steady_clock::now() < end_; ++turn) {
       const uint32_t directory = directories_[(caller + turn) % (directories_.size() - 1)];
@@ -208,9 +208,9 @@ class LossTrial {
   GroupedCluster& cluster_;
   S3Stores stores_;
   const double seconds_;
-  std::vector<GroupId> groups_;        // the last will be lost
+  std::vector<GroupId> groups_;        // the last group is the one to be lost
   std::vector<uint32_t> directories_;  // one in each of these groups
-  Moment begin_;                       // of the measured time
+  Moment begin_;                       // the start of the measured time
   Moment end_;
 };
 

@@ -1,4 +1,4 @@
-// Creates for each CPU second of the busiest server, on many servers and on three. A create costs
+// File creations per CPU second of the busiest server, on many servers and on three. A create costs
 // less when more entries share a sync. So the large cluster runs first, and the load of three
 // servers is then adjusted until their batches are as large.
 

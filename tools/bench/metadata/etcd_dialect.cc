@@ -5,7 +5,7 @@ namespace {
 
 constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 constexpr size_t kFrameHeaderBytes = 9;
-constexpr uint64_t kKeys = 1000;  // that are read
+constexpr uint64_t kKeys = 1000;  // the number of keys that are read
 constexpr uint32_t kReceiveWindow = 1U << 30;
 constexpr uint32_t kOwedMax = 1U << 22;
 

@@ -17,7 +17,7 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr uint32_t kWritesBefore = 50;  // of each round: the client knows its leader
+constexpr uint32_t kWritesBefore = 50;  // warm-up writes per round, to find the leader
 constexpr Duration kGiveUp = 30s;
 
 // Writes; kills the leader; writes until one succeeds.

@@ -22,12 +22,12 @@ namespace {
 using nlohmann::json;
 
 constexpr double kWarmUpShare = 0.5;
-// Of an etcd put: about what one of our small commands has in the log.
+// The value size of an etcd put: about the size of a small DogFS command in the log.
 constexpr size_t kEtcdValueBytes = 32;
 constexpr MetadataWork kWorks[] = {MetadataWork::kRenew, MetadataWork::kCreate, MetadataWork::kStat,
                                    MetadataWork::kList, MetadataWork::kRename};
 
-// What one measurement gave.
+// The result of one measurement.
 struct Measure {
   std::string system;
   std::string operation;
@@ -72,7 +72,7 @@ class MetaBench {
   std::optional<NullGroup> null_group_;
   std::unique_ptr<BenchCluster> dogfs_;
   std::optional<EtcdCluster> etcd_;
-  // By system and operation, then by operations under way: per second, and p50, of each round.
+  // Rate and median latency of each round, by system and operation, then by concurrency.
   struct Series {
     std::vector<double> per_second;
     std::vector<double> p50_us;

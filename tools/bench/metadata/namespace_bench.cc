@@ -34,7 +34,7 @@ double seconds_since(Clock::time_point begin) {
   return std::chrono::duration<double>(Clock::now() - begin).count();
 }
 
-// What one kind of work came to.
+// The operation count and duration of one kind of work.
 struct Work {
   uint64_t count = 0;
   double seconds = 0;
@@ -54,7 +54,7 @@ class Bench {
     for (uint32_t i = 0; i < options.directories; ++i) ask(MakeDirectory{.path = directory(i)});
   }
 
-  // Names in the order in which they are made; those of one directory sort anyhow.
+  // The next file's path. Names are random, so they are not created in sorted order.
   std::string next_path() {
     const std::string name = fmt::format("{:016x}{:08}", random_.next(), made_);
     return directory(made_++ % options_.directories) + "/" + name;

@@ -140,7 +140,7 @@ Result<NullGroup> NullGroup::start(const std::filesystem::path& directory) {
     const pid_t process = listener < 0 ? -1 : ::fork();
     if (process < 0) return fail(Code::kIo, "cannot start the baseline: {}", std::strerror(errno));
     if (process == 0) {
-      ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // whatever ends the benchmark
+      ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // die with the benchmark, however it ends
       NullMember member(listener, directory / log);
       if (ports.size() < 2) member.follow();
       member.lead(ports);

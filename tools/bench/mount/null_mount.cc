@@ -31,7 +31,7 @@
 namespace dogfs::tool {
 namespace {
 
-// It knows the requests of tar, git, ls and rm, and relies on the kernel's checks.
+// This file system knows the requests of tar, git, ls and rm, and relies on the kernel's checks.
 class NullFiles {
  public:
   NullFiles(int device, int group) : device_(device), group_(group) { add_node(S_IFDIR | 0755); }
@@ -229,7 +229,7 @@ Result<std::unique_ptr<NullMount>> NullMount::start(const std::filesystem::path&
       ::mount("baseline", made->path_.c_str(), "fuse", MS_NOSUID | MS_NODEV, options.c_str()) == 0;
   made->process_ = is_mounted ? ::fork() : -1;
   if (made->process_ == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // whatever ends the benchmark
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // die with the benchmark, however it ends
     NullFiles(device, connect_on_loopback(made->group_.address().port)).serve();
   }
   const int error = errno;

@@ -91,7 +91,7 @@ class NetworkTable {
     return static_cast<double>(upload ? crossing.traffic.sent : crossing.traffic.received);
   }
 
-  // To the farthest server.
+  // The round trip to the farthest server.
   Duration round_trip() const { return shape_.client_round_trip + shape_.site_round_trip; }
   uint64_t bytes_per_second() const { return shape_.client_bits_per_second / 8; }
   uint64_t bytes() const {
@@ -156,7 +156,7 @@ class NetworkTable {
     return {};
   }
 
-  // Once for each direction.
+  // Measures plain TCP, once for each direction.
   Result<void> baseline(bool upload) {
     if (plain_.contains(upload)) return {};
     TRY(crossing, measure_plain_transfer(scene_, bytes(), upload));
@@ -236,7 +236,7 @@ class NetworkTable {
   const std::string_view name_;
   const sim::NetworkShape shape_;
   NetworkScene& scene_;
-  std::map<bool, Crossing> plain_;  // true: the upload
+  std::map<bool, Crossing> plain_;  // keyed by direction; true is the upload
 };
 
 // Rows that the user has named are never left out.

@@ -117,7 +117,7 @@ Result<void> NetworkScene::command(const std::vector<std::string>& words) {
   return {};
 }
 
-// By addresses, as on a machine that does not hold the cluster's directory.
+// Names the cluster by its addresses, as on a machine that lacks the cluster's directory.
 Result<void> NetworkScene::dogfs(std::vector<std::string> words) {
   TRY(program, server_program());
   std::vector<std::string> addresses;

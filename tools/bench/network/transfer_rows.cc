@@ -57,7 +57,7 @@ class TransferRow {
     return true;
   }
 
-  // They are synced, so that the disk is idle during the measurement.
+  // The source files are synced, so that the disk is idle during the measurement.
   Result<void> write_sources() {
     if (transfer_.files > 1) TRY_VOID(scene_.command({"mkdir", source_}));
     std::vector<std::string> sync{"sync"};

@@ -38,7 +38,7 @@ double own_thread_cpu_us() {
   return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_nsec) / 1e3;
 }
 
-// Null for -1.
+// Takes ownership of the descriptor. Returns null for -1.
 BioChain own_descriptor(int descriptor) {
   return {descriptor < 0 ? nullptr : BIO_new_fd(descriptor, BIO_CLOSE), BIO_free_all};
 }

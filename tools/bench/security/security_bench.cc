@@ -30,21 +30,21 @@ constexpr uint64_t kLargeGets = 8;  // of each large file
 constexpr uint64_t kInlineGetBytes = 4 * limits::kKiB;
 constexpr uint64_t kPlainGetBatches = 1000;
 
-// One way to use a cluster.
+// One security configuration to measure.
 struct Protection {
-  std::string name;  // also of its top-level directory
+  std::string name;  // also the name of its top-level directory
   const LocalCluster* cluster;
   std::optional<Profile> profile;
 };
 
-// Of one kind of work: for each protection, a figure of each round.
+// The results of one workload: for each security configuration, one figure per round.
 struct SecurityRow {
   std::string work;
   std::string unit;
   std::map<std::string, std::vector<double>> figures;
 };
 
-// Of this process and all servers of the cluster, so far.
+// The CPU time so far of this process and all servers of the cluster.
 double cpu_us_with(const LocalCluster& cluster) {
   std::vector<pid_t> processes{::getpid()};
   for (const LocalNode& node : cluster.nodes())
@@ -141,7 +141,7 @@ void SecurityBench::note(const Protection& way, const std::string& work, const c
 
 Result<void> SecurityBench::measure_files(const Protection& way, uint64_t bytes, uint32_t round) {
   const bool large = bytes == options_.bytes;
-  // They share their connections; the short command shows what handshakes cost.
+  // The clients share their connections; the short command shows what handshakes cost.
   Effort effort{.clients = large ? 1 : kSmallFileClients,
                 .together = true,
                 .turns = large ? 1U : 0U,
@@ -195,7 +195,7 @@ Result<void> SecurityBench::measure_commands(const Protection& way) {
 Result<void> SecurityBench::run_round(uint32_t round) {
   std::vector<Protection> turn = ways_;
   std::ranges::rotate(turn, turn.begin() + static_cast<std::ptrdiff_t>(round % turn.size()));
-  // Files of 4 KiB lie in their inodes; those of 64 KiB need capabilities.
+  // Files of 4 KiB are stored in their inodes; those of 64 KiB need capabilities.
   for (const uint64_t bytes : {kInlineGetBytes, 64 * limits::kKiB, options_.bytes}) {
     for (const Protection& way : turn) TRY_VOID(measure_files(way, bytes, round));
     if (bytes == kInlineGetBytes) TRY_VOID(measure_baseline());

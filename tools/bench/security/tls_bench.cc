@@ -30,7 +30,7 @@ struct GetCost {
   double aes_us = 0;
 };
 
-// A figure of each round.
+// Each vector has one figure per round.
 struct PassesRow {
   void add(GetCost open, GetCost tls) {
     open_us.push_back(open.us);

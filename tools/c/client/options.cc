@@ -16,7 +16,7 @@ Options::Options(dogfs_options given, std::initializer_list<std::string_view> kn
     if (std::ranges::find(known, name) == known.end())
       throw Failure(Code::kInvalid, fmt::format("there is no option {:?} here; the options are: {}",
                                                 name, fmt::join(known, ", ")));
-    // An empty version, for one, must not turn a conditional write into a plain write.
+    // An empty if_version, for example, must not turn a conditional write into a plain write.
     if (given[1] == nullptr || *given[1] == '\0')
       throw Failure(Code::kInvalid,
                     fmt::format("the option {} is empty; give a value, or leave it out", name));

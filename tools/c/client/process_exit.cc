@@ -37,7 +37,7 @@ void shut_down_living_clients() {
 }  // namespace
 
 void shut_down_at_exit(const std::shared_ptr<BlockingClient::Worker>& worker) {
-  // Handlers run in reverse order, so OpenSSL must have registered its own before.
+  // Exit handlers run in reverse order, so OpenSSL must register its handler first.
   static std::atomic_flag registered;
   if (!registered.test_and_set()) {
     OPENSSL_init_crypto(OPENSSL_INIT_ADD_ALL_DIGESTS, nullptr);

@@ -14,7 +14,7 @@
 
 struct dogfs_sim {
   std::shared_ptr<dogfs::sim::Stage> stage;
-  std::mutex mutex;  // of the endpoints
+  std::mutex mutex;  // guards the endpoints
   std::map<std::string, std::shared_ptr<dogfs::sim::Endpoint>, std::less<>> endpoints;
 };
 

@@ -19,7 +19,7 @@ bool is_silent(NodeState state) {
   return state == NodeState::kSuspect || state == NodeState::kDead;
 }
 
-// The leader tells by two states since when a server is silent, and by no time.
+// The leader reports only the states suspect and dead, not how long a server has been absent.
 const char* silence(NodeState state) {
   return state == NodeState::kDead ? "does not answer, and counts as dead"
                                    : "does not answer, for some seconds now";
@@ -70,7 +70,7 @@ void show_disk(Output& output, Table& table, const proto::DiskReports& server,
              fmt::to_string(disk.shards), remark});
 }
 
-// What leaves the disks of a server by itself; nothing when nothing does.
+// Prints the garbage that a server will delete by itself, if there is any.
 void show_freeing(Output& output, const proto::DiskReports& server) {
   const proto::FreeingReport& freeing = server.freeing;
   if (freeing.waiting_bytes == 0 && freeing.ordered_bytes == 0) return;

@@ -63,7 +63,7 @@ void show_plan(Output& output, uint64_t bytes, const std::vector<std::string>& t
       seconds_in_words(seconds)));
 }
 
-// A server that restarts, or a new leader, goes on with it.
+// Whether the error is transient: a restarted server, or a new leader, continues the drain.
 bool may_pass(const Error& error) {
   return error.is(Code::kUnavailable) || error.is(Code::kUnknown) || error.is(Code::kDeadline);
 }
@@ -88,7 +88,7 @@ class DrainNews {
   std::string last_;
 };
 
-// An open cluster has no keys to speak of.
+// Prints a note on a server's key, but only in a secure cluster.
 Task<> tell_of_key(GroupAdmin& admin, Output& output, std::string text) {
   const auto view = co_await admin.view();
   if (view && view->security != trust::Mode::kOff) output.line("key      " + printable(text));
@@ -242,7 +242,7 @@ Task<Result<void>> drain(Env& env, GroupAdmin& admin, Output& output, DrainReque
   if (request.plan) output.line("this is possible; nothing was done");
   if (request.plan || request.no_wait) co_return Result<void>();
   DrainNews news(output);
-  // Blocks may have been placed there between the count and the change, so it is asked once more.
+  // Count once more: blocks may have been placed on the server between the count and the change.
   for (bool empty = false; !empty;) {
     co_await env.sleep(kLookAtMovesEvery);
     auto view = co_await admin.change_servers(request.servers, Action::kTell);

@@ -92,7 +92,7 @@ class LogReader {
       records_.clear();
       if (!asked_.follow || output_.exit_code() != kOk) co_return Result<void>();
       co_await env_.sleep(kFollowLogsEvery);
-      std::ignore = co_await find_servers();  // else those that are known go on
+      std::ignore = co_await find_servers();  // on failure, keep the known servers
     }
   }
 
@@ -107,7 +107,8 @@ class LogReader {
   }
 
   Task<> ask(Address address, Source& source) {
-    constexpr int kCallsMax = 200;  // more than it keeps: a busy one must not hold up the others
+    // Exceeds a server's buffer; a busy server must not block others.
+    constexpr int kCallsMax = 200;
     for (int i = 0; i < kCallsMax; ++i) {
       auto records =
           co_await rpc::ask_for_logs(rpc_, address, source.seen, asked_.requests || request_ != 0);

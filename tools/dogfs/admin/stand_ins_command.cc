@@ -15,7 +15,7 @@ namespace {
 
 struct StandInsRequest {
   std::string cluster;
-  std::string state;  // empty: it is only shown
+  std::string state;  // empty: only show the setting
 };
 
 Task<Result<void>> choose_stand_ins(Context context, StandInsRequest request) {

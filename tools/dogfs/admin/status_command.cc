@@ -23,7 +23,7 @@ using nodes::Finding;
 using nodes::Health;
 
 constexpr Duration kAskAgainEvery = 250ms;
-constexpr Duration kCheckAwaited = 3s;  // by a status that does not --wait
+constexpr Duration kCheckAwaited = 3s;  // the wait for a running check, without --wait
 
 // The exit codes of --check, as monitoring plugins have them.
 enum CheckCode : uint8_t { kCheckOk, kCheckWarning, kCheckCritical, kCheckUnknown };
@@ -36,7 +36,7 @@ struct StatusRequest {
   MoreNotes more_notes = nullptr;
 };
 
-// "5 of 6": that answer.
+// "5 of 6": how many servers of this kind answer.
 std::string present(const Health& health, placement::NodeKind kind) {
   const auto& map = health.status.map;
   uint32_t live = map.count(kind, placement::NodeState::kLive) +
@@ -110,7 +110,7 @@ Task<> report(Context context, Health health, MoreNotes more_notes) {
   show_health(context.output, health, more);
 }
 
-// A check that is under way mostly ends within a moment, and then there is more to say.
+// A running check usually ends within a moment, and the status is then more complete.
 Task<Result<void>> show_once(Context context, nodes::GroupAdmin& admin, MoreNotes more_notes,
                              CheckCode& verdict) {
   const Instant end = context.env.now() + kCheckAwaited;
