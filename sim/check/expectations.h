@@ -1,5 +1,5 @@
 #pragma once
-// Expectations of a scenario that are judged by counts alone, when its run is over. Each violation
+// Expectations of a scenario that are checked by counts alone, when its run is over. Each violation
 // names the member of `expect` and its limit. Pure.
 
 #include <cstdint>
@@ -11,12 +11,13 @@
 
 namespace dogfs::sim {
 
-// kLiveness when more elections were won than `most`. `times`: of the elections, if they are known.
+// Reports kLiveness if more than `most` elections were won. `times` has the election times, if they
+// are known.
 void check_elections(uint64_t won, std::optional<uint64_t> most, Violations& violations,
                      const std::vector<Instant>& times = {});
 
-// kSituation for each figure that stayed below its minimum: the run did not reach the situation
-// that its scenario is about, so its passing says nothing.
+// Reports kSituation for each counter that stayed below its minimum: the run did not reach the
+// situation that its scenario is about, so its passing says nothing.
 void check_situation(const Tally& least, const Tally& reached, Violations& violations);
 
 }  // namespace dogfs::sim

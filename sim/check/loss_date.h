@@ -1,6 +1,6 @@
 #pragma once
-// The date of a loss. The oracles of durability judge when a run has ended, often minutes after the
-// loss. They ask a LostAt for the moment that their violation shall bear. Pure.
+// Finds the time of a data loss. The durability oracles run at the end, often minutes after the
+// loss, so they ask a LostAt for the time to put on their violation. Pure.
 
 #include <functional>
 #include <optional>
@@ -12,14 +12,14 @@
 
 namespace dogfs::sim {
 
-// Since when the file at the path is known to be as it is at the end. May be empty.
+// Returns since when the file at the path has been in its final state. The function may be empty.
 using LostAt = std::function<std::optional<Instant>(const std::string& path)>;
 
 // The end of the earliest read of the path from which on all reads had the result of the last, with
 // no change of the path in between. Stats count only if nobody tried to get the path.
 std::optional<Instant> first_read_like_last(const History& history, const std::string& path);
 
-// A violation that concerns the path, with its date if that is known.
+// A violation that concerns the path, with the time of the loss if that is known.
 Violation dated(Oracle oracle, const std::string& path, const LostAt& lost_at);
 
 }  // namespace dogfs::sim

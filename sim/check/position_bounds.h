@@ -15,7 +15,7 @@ struct PositionBounds {
   LogIndex high{UINT64_MAX};
 };
 
-// For each operation. `placed` has the indexes of the operations whose `positions` are certain.
+// Returns each operation's bounds. `placed` indexes the operations whose `positions` are certain.
 std::vector<PositionBounds> find_position_bounds(const std::vector<Operation>& operations,
                                                  const std::vector<LogIndex>& positions,
                                                  std::vector<size_t> placed);

@@ -1,6 +1,6 @@
 #pragma once
-// The wire oracle judges a transfer between a client and a faultless cluster by the bytes that
-// crossed the client's link. The world counts them; no counter of the product is asked.
+// The wire oracle checks a transfer between a client and a faultless cluster by the bytes that
+// crossed the client's link. The simulated network counts them, not the product.
 
 #include <cstdint>
 #include <optional>
@@ -15,24 +15,25 @@ namespace dogfs::sim {
 struct WireRecord {
   struct Progress {
     Instant when;
-    uint64_t bytes = 0;  // that had arrived by then, in both directions
+    uint64_t bytes = 0;  // bytes delivered by `when`, in both directions
   };
 
-  std::string what;  // "a native get of 1 file of 4096 bytes"
+  std::string what;  // a description, such as "a native get of 1 file of 4096 bytes"
   Instant began{};
-  Instant ended{};  // or was refused
+  Instant ended{};  // when the transfer completed or failed
   std::optional<std::string> refusal = {};
-  uint64_t bytes_needed = 0;  // of the files; for a put, with their redundancy
-  uint64_t bytes_sent = 0;    // by the client
+  uint64_t bytes_needed = 0;  // the files' size; for a put, including their redundancy
+  uint64_t bytes_sent = 0;    // bytes that the client sent
   uint64_t bytes_received = 0;
   uint64_t bytes_from_afar = 0;         // received from other chunk servers than the nearest
   std::vector<Progress> progress = {};  // ascending, from `began` on
 };
 
-// The transfer succeeds, and moves at most 1.05 times the bytes that it needs. Handshakes and pings
-// have a small allowance. A refusal violates kWire if bytes were moving, and otherwise kLiveness.
+// The transfer must succeed, and move at most 1.05 times the bytes that it needs. Handshakes and
+// pings have a small allowance. A refusal violates kWire if bytes were moving, and otherwise
+// kLiveness.
 void check_wire(const WireRecord& record, Violations& violations);
-// For reads of files that have a replica on a nearest server: at most a tenth comes from afar.
+// Checks that at most a tenth of the bytes came from distant servers despite a nearby replica.
 void check_near_reads(const WireRecord& record, Violations& violations);
 
 }  // namespace dogfs::sim

@@ -16,8 +16,8 @@ namespace {
 
 constexpr uint64_t kBurstsDrawn = 1000;
 
-// For each number, the chance that so many of the `shards`, which lie on different ones of the
-// `servers`, lie on the `dead` ones: the hypergeometric distribution.
+// The hypergeometric distribution: for each n, the probability that n of the `shards`, each on a
+// different one of the `servers`, are on `dead` servers.
 struct Strike {
   uint32_t servers = 0;
   uint32_t dead = 0;
@@ -80,7 +80,7 @@ double chance_of_any_block(double blocks, double each) {
   return each >= 1 ? 1 : -std::expm1(blocks * std::log1p(-each));
 }
 
-// The dead servers by zone, and the share of such bursts.
+// Samples bursts. Maps each distribution of dead servers over zones to its frequency.
 std::map<Overlap::Counts, double> draw_bursts(const Hardware& hardware, uint32_t dead,
                                               Random random) {
   std::vector<uint32_t> servers(hardware.servers);
@@ -119,7 +119,7 @@ BurstLoss estimate_burst(const DurabilityModel& model, double share, uint64_t se
       if (model.blocks * walk.lost() < kCertainBlocks) walk.pass_zone(dead_in_zone);
     any += bursts * chance_of_any_block(model.blocks, walk.lost());
   }
-  // A loss is possible, even if no drawn burst had one.
+  // A loss is possible, even if no sampled burst had one.
   loss.any = std::min(loss.any, any > 0 ? any : 1.0 / kBurstsDrawn);
   return loss;
 }

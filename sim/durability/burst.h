@@ -9,12 +9,12 @@
 namespace dogfs::sim {
 
 struct BurstLoss {
-  uint32_t servers = 0;  // that die
-  double blocks = 0;     // the mean of those that are lost
+  uint32_t servers = 0;  // the number of servers that die
+  double blocks = 0;     // the mean number of lost blocks
   double any = 0;        // the probability that any block is lost
 };
 
-// `share` of the servers die: above 0 and at most 1; rounded, and at least one server.
+// `share` is the fraction of servers that die, in (0, 1]. It is rounded to at least one server.
 BurstLoss estimate_burst(const DurabilityModel& model, double share, uint64_t seed);
 
 }  // namespace dogfs::sim

@@ -15,7 +15,7 @@ DurabilityModel one_stripe(const placement::Policy& policy, double failures_per_
 // The mean time to loss is the mean length of a cycle from health to health or loss, divided by the
 // chance that a cycle ends in a loss.
 double markov_yearly_loss(const DurabilityModel& model) {
-  double reached = 1;  // the chance that a cycle comes to so many failed disks
+  double reached = 1;  // the probability that a cycle reaches this many failed disks
   double cycle_years = 0;
   for (uint32_t failed = 0; failed <= model.policy.parity_shards(); ++failed) {
     const double failures = (model.policy.width() - failed) * model.failures_per_disk_year;

@@ -10,7 +10,7 @@ namespace dogfs::sim {
 DurabilityModel one_stripe(const placement::Policy& policy, double failures_per_disk_year,
                            double repair_seconds);
 
-// Of a model that one_stripe() made.
+// Returns the yearly probability of data loss. `model` must come from one_stripe().
 double markov_yearly_loss(const DurabilityModel& model);
 
 }  // namespace dogfs::sim

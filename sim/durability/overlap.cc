@@ -19,15 +19,15 @@ std::vector<uint32_t> sorted_counts(const std::map<uint32_t, uint32_t>& by_zone)
   return counts;
 }
 
-// n (n - 1) ... (n - k + 1)
+// The falling factorial n (n - 1) ... (n - k + 1).
 double falling(double n, size_t k) {
   double product = 1;
   for (size_t i = 0; i < k; ++i) product *= std::max(0.0, n - static_cast<double>(i));
   return product;
 }
 
-// In how many ways the shards of a block can be the wanted ones: each wanted zone is another of its
-// zones. `zones` says how many of these have so many shards.
+// Counts the ways to match a block's shards to `wanted`, with a different zone of the block for
+// each wanted zone. `zones` maps a shard count to the number of the block's zones with that count.
 double matchings(std::span<const uint32_t> wanted, std::map<uint32_t, uint32_t>& zones) {
   if (wanted.empty()) return 1;
   double ways = 0;
@@ -82,7 +82,7 @@ double Overlap::chance(const std::vector<uint32_t>& disks, uint32_t another) {
   return given > 0 ? std::min(1.0, chance_of_all(more) / given) : 0;
 }
 
-// Of disks of different servers.
+// The probability that a block has a shard on each of `disks`, which are on different servers.
 double Overlap::chance_of_all(const std::vector<uint32_t>& disks) {
   std::map<uint32_t, uint32_t> by_zone;
   for (const uint32_t disk : disks) ++by_zone[hardware_.zone_of(hardware_.server_of(disk))];

@@ -1,7 +1,8 @@
 #pragma once
 // Overlap: how likely a block has shards on some given disks, in a cluster of equal servers in
-// equal zones. It draws placements with the product's strategy and keeps how each fills the zones.
-// All else follows by symmetry, so also a chance of 1e-15 is exact for those placements. Pure.
+// equal zones. It samples placements with the product's strategy and keeps how each fills the
+// zones. All else follows by symmetry, so even a probability of 1e-15 is exact for those
+// placements. Pure.
 
 #include <cstdint>
 #include <map>
@@ -14,8 +15,8 @@ namespace dogfs::sim {
 
 struct Hardware {
   uint32_t servers = 0;
-  uint32_t disks = 1;  // of each server
-  uint32_t zones = 0;  // that divides `servers`; 0: each server is a zone of its own
+  uint32_t disks = 1;  // disks per server
+  uint32_t zones = 0;  // must divide `servers`; 0: each server is a zone of its own
 
   uint32_t all_disks() const { return servers * disks; }
   // Disks, servers and zones are numbered from 0.
@@ -27,14 +28,14 @@ struct Hardware {
 
 class Overlap {
  public:
-  // The hardware has at least as many servers as a block has shards.
+  // The hardware must have at least as many servers as a block has shards.
   Overlap(const Hardware& hardware, const placement::Policy& policy);
 
-  // That a block with shards on all of `disks` has one on `another`, too.
+  // The probability that a block with shards on all of `disks` also has a shard on `another`.
   double chance(const std::vector<uint32_t>& disks, uint32_t another);
 
-  using Counts = std::vector<uint32_t>;  // for each zone that has any, the largest first
-  // The shards of a block by zone, and the share of such blocks.
+  using Counts = std::vector<uint32_t>;  // shards per occupied zone, in descending order
+  // Maps each distribution of shards over zones to the fraction of blocks that have it.
   const std::map<Counts, double>& shapes() const { return shapes_; }
 
  private:

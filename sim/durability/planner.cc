@@ -12,17 +12,17 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr double kBusyShareMax = 0.5;  // of the time; beyond it episodes hardly end
+constexpr double kBusyShareMax = 0.5;  // if repair is busy more often, episodes hardly end
 constexpr uint64_t kEpisodesAtOnce = 50'000;
 constexpr uint64_t kEpisodesMax = 2'000'000;
 constexpr double kErrorWanted = 0.01;  // relative standard errors
 constexpr double kErrorMax = 0.3;
-constexpr double kForcedShare = 0.8;  // of the draws that go the way towards a loss
+constexpr double kForcedShare = 0.8;  // the fraction of samples biased towards a loss
 constexpr double kRouletteMin = 0.3;
-constexpr double kCountedMax = 50;  // a larger share of a cohort is taken as its mean
+constexpr double kCountedMax = 50;  // above this many expected hits, use the mean
 constexpr double kNormalQuantile = 1.96;
 
-// The margin of a block, by the number of shards that it misses. Below 0 it is lost.
+// Returns the further losses that a block tolerates, by its missing shards. Below 0 it is lost.
 std::vector<int> margins_of(const placement::Policy& policy) {
   const placement::ClusterMap map = Hardware{.servers = policy.width()}.map();
   metadata::BlockRow row{.state = metadata::BlockState::kSealed, .policy = policy, .shards = {}};
@@ -53,7 +53,7 @@ class Episodes {
     return model_.detection_seconds + rounds_for(blocks) * model_.repair_seconds;
   }
 
-  // One episode's share of the chance of a loss.
+  // Simulates one episode, and returns its weighted contribution to the loss probability.
   double draw() {
     state_ = {.cohorts = {{.blocks = model_.blocks}}};
     weight_ = 1;
@@ -68,8 +68,8 @@ class Episodes {
 
  private:
   struct Cohort {
-    std::vector<uint32_t> disks;  // on which its blocks miss their shards; the first has none
-    std::vector<double> noticed;  // when the failure of each is; ascending
+    std::vector<uint32_t> disks;  // the failed disks that held these blocks' shards, if any
+    std::vector<double> noticed;  // when each disk's failure is detected; ascending
     double blocks = 0;
 
     // The missing shards that repair knows of.
@@ -87,20 +87,20 @@ class Episodes {
       return most;
     }
   };
-  // Lasts until its blocks are repaired, or another failure is noticed.
+  // A repair phase. It lasts until its blocks are repaired, or another failure is detected.
   struct Phase {
-    ptrdiff_t known = 0;  // missing shards of the blocks that are repaired in it; 0: none is
+    ptrdiff_t known = 0;  // missing shards of each block being repaired; 0 if repair is idle
     double blocks = 0;
     double until = 0;
-    bool completes = false;  // its blocks are all repaired then
+    bool completes = false;  // all the phase's blocks are repaired by `until`
   };
   struct Window {
     double seconds = 0;
-    double chance = 0;    // that the next failure comes in it
+    double chance = 0;    // the probability that the next failure falls in this window
     bool urgent = false;  // the most endangered blocks still wait
   };
 
-  // In (0, 1).
+  // Returns a uniform random number in (0, 1).
   static double uniform(Random& random) {
     return (static_cast<double>(random.next() >> 12) + 0.5) * 0x1p-52;
   }
@@ -111,7 +111,7 @@ class Episodes {
     return each >= 1 ? 1 : -std::expm1(blocks * std::log1p(-each));
   }
 
-  // Binomial, by the gaps between hits. With `at_least_one`, given that there is one.
+  // Samples a binomial count by the gaps between hits; with `at_least_one`, conditional on a hit.
   double draw_hits(double blocks, double each, bool at_least_one) {
     if (each >= 1 || each <= 0 || blocks * each > kCountedMax) return std::round(blocks * each);
     const auto gap = [&](double most) {
@@ -134,7 +134,7 @@ class Episodes {
     return hit ? draw_hits(blocks, each, true) : 0;
   }
 
-  // Returns the weighted chance that it loses a block. The episode goes on as if it did not.
+  // Returns the weighted probability that the failure loses a block, then continues without loss.
   double fail_disk(uint32_t disk) {
     std::vector<Cohort>& cohorts = state_.cohorts;
     std::vector<double> chances(cohorts.size());
@@ -171,7 +171,7 @@ class Episodes {
                   [](const Cohort& each) { return !each.disks.empty() && each.blocks < 1; });
   }
 
-  // Repair takes the blocks with the least margin that it knows of.
+  // Repair starts with the blocks that have the least known redundancy.
   Phase next_phase(const State& state, Random& random) const {
     Phase phase{.until = std::numeric_limits<double>::infinity()};
     for (const Cohort& cohort : state.cohorts) {
@@ -216,7 +216,7 @@ class Episodes {
     drop_empty(state);
   }
 
-  // A window for each phase, if no further disk fails.
+  // Returns a time window for each repair phase, assuming that no further disk fails.
   std::vector<Window> foresee(State state, Random random) const {
     const size_t most_missing = state.most_missing();
     std::vector<Window> windows;
@@ -230,7 +230,7 @@ class Episodes {
     return windows;
   }
 
-  // What foresee() saw with the same random numbers: whole phases, and so many seconds of the next.
+  // Replays foresee() with the same random numbers: `phases` whole phases, then `seconds` more.
   void advance(Random random, size_t phases, double seconds) {
     for (size_t i = 0; i < phases; ++i) repair(state_, next_phase(state_, random), random);
     Phase last = next_phase(state_, random);
@@ -239,7 +239,7 @@ class Episodes {
     repair(state_, last, random);
   }
 
-  // Repairs until the next failure, which is made to come in time. False: the episode ends.
+  // Repairs until the next failure, forced to precede the end. Returns false if the episode ends.
   bool await_failure(bool may_end) {
     const Random of_repair(random_.next());
     const std::vector<Window> windows = foresee(state_, of_repair);
@@ -288,7 +288,7 @@ Result<LossEstimate> estimate_loss(const DurabilityModel& model, uint64_t seed) 
                 "with {}, repair would be busy {:.0f} % of the time, and the model holds up to "
                 "{:.0f} %; plan for faster repair",
                 model.policy.text(), 100 * busy, 100 * kBusyShareMax);
-  // The squares of the smallest shares are below what a double holds.
+  // The squares of the smallest probabilities would underflow a double.
   long double sum = 0;
   long double squares = 0;
   double error = 1;

@@ -16,21 +16,21 @@ struct DurabilityModel {
   placement::Policy policy;
   double failures_per_disk_year = 0;
   double blocks = 1;
-  double detection_seconds = 0;  // from a failure until repair knows of it
-  double repairs_at_once = 1;    // blocks, in the whole cluster
-  double repair_seconds = 1;     // of one block
+  double detection_seconds = 0;  // the time from a failure until repair knows of it
+  double repairs_at_once = 1;    // blocks repaired concurrently in the whole cluster
+  double repair_seconds = 1;     // the time to repair one block
 };
 
 struct LossEstimate {
   double yearly = 0;
-  double low = 0;  // of the 95 % interval
+  double low = 0;  // `low` and `high` bound the 95 % confidence interval
   double high = 0;
-  double repair_seconds = 0;  // after the failure of one disk
+  double repair_seconds = 0;  // the total repair time after one disk fails
   uint64_t episodes = 0;
 };
 
-// kInvalid: repair cannot keep up with the failures, or too few episodes came near a loss to give a
-// figure. The estimate is never 0.
+// Returns kInvalid if repair cannot keep up with the failures, or too few episodes came near a loss
+// to give a figure. The estimate is never 0.
 Result<LossEstimate> estimate_loss(const DurabilityModel& model, uint64_t seed);
 
 }  // namespace dogfs::sim

@@ -1,7 +1,7 @@
 #pragma once
-// Recording: what happened in a run of either world, for pictures of it (tools/view). Whoever runs
-// it adds things by the names of their nodes, in any order. Nothing that a run decides depends on
-// it. Beyond kEventsMax, messages, states and notes are only counted. Pure.
+// Recording: the events of a simulated or real run, for the viewer (tools/view). Events are added
+// by node name, in any order. The recording never influences the run. Beyond kEventsMax, messages,
+// states and notes are only counted. Pure.
 
 #include <cstdint>
 #include <map>
@@ -18,13 +18,13 @@ namespace dogfs::sim {
 
 struct Interval {
   Instant from;
-  Instant until = kNever;  // it had not ended when the recording did
+  Instant until = kNever;  // kNever if still open when the recording ended
 };
 
 class Recording {
  public:
   static constexpr size_t kEventsMax = 1'000'000;
-  // The node of what befalls no single one.
+  // The pseudo-node for events that affect no single node.
   static constexpr std::string_view kNetwork = "network";
 
   enum class Kind : uint8_t { kLeader, kDown, kFault, kRepair, kOperation };
@@ -34,8 +34,8 @@ class Recording {
     Interval time;
     std::string label;
     std::string detail = {};
-    Outcome outcome = Outcome::kDone;  // of an operation
-    bool declined = false;             // it was rightly refused: "not found", "exists" and the like
+    Outcome outcome = Outcome::kDone;  // only for kOperation
+    bool declined = false;             // the operation got a valid error such as "not found"
   };
   struct Note {
     uint32_t node = 0;
@@ -46,7 +46,7 @@ class Recording {
   struct Message {
     uint32_t from = 0;
     uint32_t to = 0;
-    Interval time;  // one that a partition holds back does not end
+    Interval time;  // has no end if a partition blocks the message
     std::string text;
   };
   // One aspect of a node's state, which holds until the next with the same topic.
@@ -56,7 +56,7 @@ class Recording {
     std::string topic;
     std::string text;
   };
-  // The further losses that the most endangered block survives; below 0 it cannot be read.
+  // The further losses that the block most at risk survives. Below 0, that block is unreadable.
   struct Margin {
     Instant at;
     std::optional<int> least;  // absent: no file has a block
@@ -69,19 +69,19 @@ class Recording {
   void end(size_t span, Instant at) { spans_.at(span).time.until = at; }
   void add_operation(std::string_view node, Interval time, Outcome outcome, std::string asked,
                      std::string told, bool declined = false);
-  // Client n is "client-n", client 0 "checker".
+  // Adds the history's operations. Client n becomes node "client-n", and client 0 "checker".
   void add_history(const History& history);
   void add_note(std::string_view node, Instant at, bool warning, std::string text);
   void add_message(std::string_view from, std::string_view to, Interval time, std::string text);
-  // Each is dropped if it says the same as the one before.
+  // Both setters ignore a value that equals the previous value.
   void set_state(std::string_view node, Instant at, const std::string& topic, std::string text);
   void set_margin(Margin margin);
-  // Ends the node's lead of that group, if it has any; with a label a new one begins.
+  // Ends any leadership of the group by this node. A non-empty `label` begins a new leadership.
   void set_lead(std::string_view node, uint64_t group, Instant at, const std::string& label);
   // A node that goes down leads nothing any more.
   void set_running(std::string_view node, Instant at, bool running);
 
-  // The node's number; it is added if it is new.
+  // Returns the node's number, and adds the node if it is new.
   uint32_t node(std::string_view name);
   const std::vector<std::string>& nodes() const { return nodes_; }
   const std::vector<Span>& spans() const { return spans_; }
@@ -95,8 +95,8 @@ class Recording {
   uint64_t left_out() const { return left_out_; }
 
   std::string title;
-  std::string verdict;  // says how a user's own program has failed; empty: it has not
-  std::string command;  // that repeats the run
+  std::string verdict;  // how a user's own program failed; empty if it did not
+  std::string command;  // the command line that reproduces the run
   bool simulated = true;
   Instant ended;
   std::vector<Violation> violations;
@@ -112,8 +112,8 @@ class Recording {
   std::vector<State> states_;
   std::vector<Margin> margins_;
   std::map<std::pair<uint32_t, std::string>, size_t> last_states_;
-  std::map<std::pair<uint32_t, uint64_t>, size_t> leads_;  // spans, by node and group
-  std::map<uint32_t, size_t> downs_;                       // likewise
+  std::map<std::pair<uint32_t, uint64_t>, size_t> leads_;  // open kLeader spans, by node and group
+  std::map<uint32_t, size_t> downs_;                       // open kDown spans, by node
   uint64_t left_out_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// The values of rehearsal.h that need no world.
+// The parts of rehearsal.h that need no simulation.
 #include "sim/rehearsal/rehearsal.h"
 
 namespace dogfs::sim {

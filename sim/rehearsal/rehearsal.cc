@@ -20,12 +20,12 @@ using Fate = Rehearsal::Fate;
 
 constexpr Duration kLookEvery = 250ms;
 constexpr Duration kSurveyEvery = 1s;
-constexpr Duration kAtRestAfter = 3s;        // without a move, and with nothing left to do
-constexpr Duration kGivenUpAfter = 90s;      // without a move
-constexpr Duration kSlowForGoodAfter = 30s;  // without a move
-constexpr Duration kFaultsWithin = 8s;       // of the first move
+constexpr Duration kAtRestAfter = 3s;        // time without a shard move, with nothing left to do
+constexpr Duration kGivenUpAfter = 90s;      // time without a shard move
+constexpr Duration kSlowForGoodAfter = 30s;  // time without a shard move
+constexpr Duration kFaultsWithin = 8s;       // counted from the first shard move
 constexpr uint32_t kWriters = 16;
-// What room_for() adds to each shard does not shrink with it.
+// The overhead that room_for() adds to each shard, which does not scale with the shard.
 constexpr uint64_t kFileOverhead = 16 << 10;
 
 class Play {
@@ -45,7 +45,7 @@ class Play {
     outcome_.end = RehearsalEnd::kUnfinished;
     if (stage_.perform("fills the copy", [this](Desk desk) { return fill(desk); })) {
       scale_servers();
-      stage_.world().run_for(2s);  // heartbeats tell of the room
+      stage_.world().run_for(2s);  // until heartbeats have reported the free space
       if (stage_.perform("takes the step", [this](Desk desk) { return take_step(desk); })) judge();
     }
     RunResult result = stage_.result();
@@ -66,7 +66,7 @@ class Play {
     shape.metadata = rehearsal_.metadata;
     shape.chunk = static_cast<uint32_t>(rehearsal_.servers.size());
     shape.newcomers = count(Fate::kAdded);
-    shape.newcomers_at = 1000h;  // the step starts them
+    shape.newcomers_at = 1000h;  // never: the rehearsed step starts the new servers
     shape.policy = rehearsal_.policy.text();
     shape.inline_bytes = 0;
     shape.rebuild_after = scale_.rebuild_after;
@@ -125,7 +125,7 @@ class Play {
     }
   }
 
-  // Calls `visit` with each block, and the numbers from 0 of the servers on whose disks it lies.
+  // Calls `visit` with each block and the zero-based numbers of the servers that store it.
   void visit_blocks(const std::function<void(const Holding&, const std::vector<size_t>&)>& visit) {
     std::vector<const DurableDisk*> disks;
     std::map<NodeId, size_t> numbers;
@@ -156,7 +156,7 @@ class Play {
       DiskImage& image = hosts()[i]->disk_image();
       const uint64_t taken = image.capacity() - image.space().free_bytes;
       const uint64_t used = std::max(taken, scale_.simulated_bytes(server.used_bytes));
-      // The reserve does not shrink with the disk, so only the room for repairs is scaled.
+      // The reserve does not shrink with the disk, so only the space for repairs is scaled.
       constexpr auto kRepair = placement::RoomUse::kRepair;
       const uint64_t usable =
           server.capacity_bytes - placement::kept_from(kRepair, server.capacity_bytes);
@@ -191,7 +191,7 @@ class Play {
     injector_.start();
   }
 
-  // False: the cluster refuses the drain.
+  // Returns false if the cluster refuses the drain.
   Task<bool> begin_step(Desk desk) {
     std::vector<std::string> drained;
     for (size_t i = 0; i < hosts().size(); ++i) {
@@ -299,8 +299,8 @@ class Play {
   std::vector<std::unique_ptr<ImageDisk>> disks_;
   RehearsalOutcome outcome_;
   Instant began_;
-  Instant moved_;      // when the last shard was
-  Instant calm_from_;  // faults are over, and lost servers are not waited for
+  Instant moved_;      // when the last shard was moved
+  Instant calm_from_;  // when faults and the wait for lost servers are over
   size_t commands_seen_ = 0;
   uint64_t shards_moved_ = 0;
   bool judged_ = false;

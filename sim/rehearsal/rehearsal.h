@@ -16,42 +16,42 @@ struct Rehearsal {
   enum class Fate : uint8_t { kStays, kDrained, kLost, kAdded };
   struct Server {
     std::string name;
-    std::string domain;  // of failure
+    std::string domain;  // the server's failure domain
     Fate fate = Fate::kStays;
     uint64_t capacity_bytes = 0;
     uint64_t used_bytes = 0;
-    uint64_t shard_bytes = 0;       // of those that are used
-    uint64_t bytes_per_second = 1;  // that it reads or writes
+    uint64_t shard_bytes = 0;       // the part of `used_bytes` that shards occupy
+    uint64_t bytes_per_second = 1;  // the server's read or write throughput
 
     bool leaves() const { return fate == Fate::kDrained || fate == Fate::kLost; }
   };
-  std::vector<Server> servers;  // those that are added come last
+  std::vector<Server> servers;  // added servers come last
   uint32_t metadata = 3;
   placement::Policy policy;
   placement::StrategyKind strategy = placement::StrategyKind::kWeightedSpread;
-  uint64_t repair_bytes_per_second = 1;  // the limit of each server
+  uint64_t repair_bytes_per_second = 1;  // the repair rate limit of each server
   Duration rebuild_after = 600s;
 
-  // The real bytes of shards on the servers that leave, or else on all.
+  // The real shard bytes on the servers that leave, or on all servers if none leaves.
   uint64_t bytes_concerned() const;
 };
 
 enum class RehearsalEnd : uint8_t { kDone, kNoRoom, kTooFewServers, kUnfinished };
 
-// In the measures of the real cluster.
+// The result of a rehearsal, scaled to the bytes and times of the real cluster.
 struct RehearsalOutcome {
   RehearsalEnd end = RehearsalEnd::kDone;
   uint64_t bytes_moved = 0;
   uint64_t ms = 0;
-  uint64_t ms_degraded = 0;        // some block lacks a shard
-  uint64_t ms_without_margin = 0;  // the next loss would make one unreadable, or it is already
-  uint64_t blocks = 0;             // of the copy
+  uint64_t ms_degraded = 0;        // time in which some block lacks a shard
+  uint64_t ms_without_margin = 0;  // time in which some block is unreadable, or one loss from it
+  uint64_t blocks = 0;             // blocks in the simulated copy
   uint64_t blocks_lost = 0;
   uint64_t faults = 0;
   uint64_t data_scale_percent = 0;
   uint64_t time_scale_percent = 0;
 
-  // As figures of a run, and back.
+  // Convert the outcome to and from a run's counters.
   void put_into(Tally& tally) const;
   static RehearsalOutcome from(const Tally& tally);
 };

@@ -9,7 +9,7 @@ constexpr double kStepSeconds = 10;
 constexpr Duration kSimulatedWaitMax = 12s;
 constexpr double kBytesMax = 0x1p56;
 
-// If the busiest server worked all the time.
+// Returns the step's duration if the busiest server worked without a pause.
 double ideal_seconds(const Rehearsal& rehearsal) {
   double staying = 0;  // bytes a second
   double lost = 0;

@@ -10,21 +10,21 @@ namespace dogfs::sim {
 
 struct Scale {
   static constexpr uint64_t kShardBytes = 16 << 10;
-  // From a server's last word until it counts as dead.
+  // The time from a server's last heartbeat until it counts as dead.
   static constexpr Duration kDeadAfter = 15s;
 
-  // `data` is a first guess, from the shards that each server is meant to get.
+  // Sets `data` to a first estimate, from the number of shards that each server should get.
   explicit Scale(const Rehearsal& rehearsal);
 
   uint64_t simulated_bytes(uint64_t real_bytes) const;
   uint64_t simulated_rate(uint64_t real_bytes_per_second) const;
-  // The real time from the beginning of the step until so long after it in the copy.
+  // Converts a simulated time since the start of the operator's step to the real cluster's time.
   Duration real_time(Duration simulated) const;
 
   uint64_t blocks = 0;
   double data = 1;
   double time = 1;
-  Duration rebuild_after{};  // of the copy
+  Duration rebuild_after{};  // the rebuild delay in the simulated copy
 
  private:
   bool loses_ = false;

@@ -1,6 +1,6 @@
 #pragma once
-// When two failures are the same one: for the shrinker, for explain, and for the groups of a
-// campaign. Pure.
+// Decides whether two failures have the same cause: for the shrinker, for `explain`, and for
+// grouping the failures of a campaign. Pure.
 
 #include <optional>
 #include <string>
@@ -10,15 +10,15 @@
 
 namespace dogfs::sim {
 
-// The oracle and the first words of its text without names and numbers; of a crash, its place.
+// Returns the oracle and its message's first words without names and numbers, or a crash's site.
 std::string cause_of(const Violation& violation);
 
-// The first of `found` that breaks the promise that `wanted` broke. Some oracles stand for many
-// promises, so for those the cause must be equal, too.
+// Returns the first of `found` that breaks the same guarantee as `wanted`. Some oracles check many
+// guarantees, so for those the cause must match, too.
 std::optional<Violation> find_same_promise(const Violation& wanted,
                                            const std::vector<Violation>& found);
 
-// The run did too little. Every smaller or calmer run would fail so, too.
+// Whether the run failed for doing too little. Any smaller run would fail in the same way.
 bool is_shortfall(const Violation& violation);
 
 }  // namespace dogfs::sim

@@ -27,7 +27,7 @@ Inevitability find_inevitability(const InevitabilityOptions& options, const Cont
   };
   Instant low;
   Instant high = options.noticed;
-  // Some violations bear the time at which their operation or their gap began.
+  // Some violations carry the time at which their operation or their gap began.
   if (is_inevitable(low)) {
     high = low;
   } else {

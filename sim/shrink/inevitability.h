@@ -1,6 +1,7 @@
 #pragma once
-// When a failure became inevitable: the earliest moment from which nearly all continuations with
-// other random choices fail, too (README.md). Found by bisection. It runs nothing itself. Pure.
+// Finds when a failure became inevitable: the earliest moment from which nearly all continuations
+// with other random choices fail, too (README.md). Found by bisection. It runs nothing itself.
+// Pure.
 
 #include <cstdint>
 #include <functional>
@@ -11,30 +12,30 @@
 
 namespace dogfs::sim {
 
-// How the continuations from one moment ended.
+// The results of rerunning from one moment with different random choices.
 struct Prospect {
   Instant from;
-  uint32_t each = 0;  // continuations of either kind
+  uint32_t each = 0;  // the number of reruns with the planned faults, and also without
   uint32_t failed_as_planned = 0;
   uint32_t failed_calm = 0;
 
-  // At least seven of eight.
+  // Whether at least seven in eight reruns failed.
   bool is_inevitable() const { return 8 * (failed_as_planned + failed_calm) >= 7 * 2 * each; }
 };
 
 struct Inevitability {
-  Instant avoidable_at;  // the latest moment at which it was found avoidable; 0 if there is none
+  Instant avoidable_at;  // the latest time at which the failure was avoidable, or 0
   Instant inevitable_at;
-  bool found = true;                // false: even the latest continuations mostly pass
-  std::vector<Prospect> prospects;  // all that were tried, by time
+  bool found = true;                // false if even the latest reruns mostly pass
+  std::vector<Prospect> prospects;  // the results for every moment tried, in time order
 };
 
-// For each divergence, whether its run breaks the same promise.
+// Reruns with each divergence, and returns whether each run fails in the same way.
 using Continue = std::function<std::vector<bool>(const std::vector<Divergence>&)>;
 
 struct InevitabilityOptions {
-  Instant noticed;  // by the oracle
-  Instant ended;    // the run
+  Instant noticed;  // when the oracle noticed the failure
+  Instant ended;    // when the run ended
   uint32_t each = 4;
   Duration precision = 10ms;
 };

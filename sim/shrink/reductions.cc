@@ -94,7 +94,7 @@ void offer_fewer_repetitions(Candidates& candidates, const Scenario& scenario, s
   keep(times.size() - half, half);
 }
 
-// A set loses half of its nodes, or one; or a zone or a site is written as a list of them.
+// Offers the node set without half of its nodes, or without one; or expands a zone or a site.
 void offer_fewer_nodes(Candidates& candidates, const Scenario& scenario, size_t index,
                        std::string Fault::* side) {
   if (!is_node_set(scenario.faults[index].*side)) return;
@@ -117,7 +117,7 @@ void offer_fewer_nodes(Candidates& candidates, const Scenario& scenario, size_t 
 
 Candidates lighten_load(const Scenario& scenario, const Violation& wanted) {
   Candidates candidates;
-  if (wanted.oracle == Oracle::kService) return candidates;  // its limits are for this load
+  if (wanted.oracle == Oracle::kService) return candidates;  // service limits assume this load
   for (size_t i = 0; i < scenario.workload.size(); ++i) {
     if (wanted.expectation == "write_gap_max") {
       offer(candidates, scenario, [i](Scenario& each) { each.workload[i].clients = 1; });
@@ -148,7 +148,7 @@ Candidates lighten_load(const Scenario& scenario, const Violation& wanted) {
   return candidates;
 }
 
-// The budget keeps the faults within what a smaller cluster survives.
+// The fault budget keeps the faults within what a smaller cluster survives.
 Candidates fewer_servers(const Scenario& scenario, const Violation& wanted) {
   Candidates candidates;
   if (wanted.oracle == Oracle::kService) return candidates;  // service needs the spare servers

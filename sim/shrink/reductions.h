@@ -1,7 +1,7 @@
 #pragma once
-// Reductions: the ways to make a scenario smaller. Each gives candidates, the boldest first;
-// whether one still fails is for the shrinker to find out. None makes a scenario harsher than it
-// was, or the shrinker would end at a cluster that fails with good reason. Pure.
+// Reductions: the ways to make a scenario smaller. Each gives candidates, the largest reduction
+// first; whether one still fails is for the shrinker to find out. None makes a scenario harsher
+// than it was, or the shrinker would end at a cluster that fails with good reason. Pure.
 
 #include <string>
 #include <vector>
@@ -13,7 +13,7 @@ namespace dogfs::sim {
 
 using Candidates = std::vector<Scenario>;
 
-// Things that a scenario can do without, and the scenario without some of them.
+// `things` lists a scenario's removable elements; `without` removes the given elements.
 struct Removal {
   std::vector<std::string> (*things)(const Scenario&, const Violation& wanted);
   Scenario (*without)(const Scenario&, const std::vector<std::string>& things);
@@ -21,17 +21,17 @@ struct Removal {
 extern const Removal kParts;       // kinds of clients, operators, security, groups, the drill
 extern const Removal kFaultKinds;  // all faults of one kind and victim
 extern const Removal kFaults;
-extern const Removal kSettings;  // of the cluster, and kinds of operations
+extern const Removal kSettings;  // cluster settings, and kinds of operations
 
 using Reduction = Candidates (*)(const Scenario&, const Violation& wanted);
-// Ends soon after the violation. The run stays the same up to there.
+// Ends the scenario soon after the violation. The run is unchanged up to that point.
 Candidates end_at_violation(const Scenario& scenario, const Violation& wanted);
 Candidates end_sooner(const Scenario& scenario, const Violation& wanted);
 // Cuts time out before and between the faults.
 Candidates close_gaps(const Scenario& scenario, const Violation& wanted);
 Candidates lighten_load(const Scenario& scenario, const Violation& wanted);
 Candidates fewer_servers(const Scenario& scenario, const Violation& wanted);
-// Plainer faults, and round times.
+// Replaces faults with simpler faults, and rounds their times.
 Candidates simplify_faults(const Scenario& scenario, const Violation& wanted);
 
 }  // namespace dogfs::sim

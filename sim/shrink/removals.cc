@@ -62,7 +62,7 @@ void leave_sites(Scenario& scenario) {
   scenario.appending.site = scenario.reading.site = scenario.objects.site = "";
 }
 
-// From the last, so that places in lists stay true.
+// Removes members from last to first, so that the remaining list indexes stay valid.
 Scenario without_members(const Scenario& scenario, const Things& pointers) {
   ordered_json file = json_of(scenario);
   for (auto pointer = pointers.rbegin(); pointer != pointers.rend(); ++pointer)

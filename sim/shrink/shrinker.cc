@@ -11,7 +11,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Any change gives a run other luck, so a candidate gets as many seeds as these events pay for.
+// Any change alters a run's random choices, so a candidate gets as many seeds as fit these events.
 constexpr uint64_t kEventsPerCandidate[] = {60'000, 200'000, 600'000};
 constexpr uint64_t kSeedsPerCandidateMax = 24;
 
@@ -63,7 +63,7 @@ class Shrinker {
     sweep([&] { return reduction(best_.capsule.scenario, best_.violation); });
   }
 
-  // Delta debugging: all things at once, then halves, quarters, and at last each alone.
+  // Delta debugging: removes all elements at once, then halves, quarters, and at last each alone.
   void remove(const Removal& removal) {
     for (size_t size = removal.things(best_.capsule.scenario, best_.violation).size(); size > 0;
          size = size == 1 ? 0 : (size + 1) / 2)
@@ -81,7 +81,7 @@ class Shrinker {
     return candidates;
   }
 
-  // Goes through the candidates once. After a success it goes on at the same place of the new ones.
+  // Tries each candidate once. After a success, continues at the same index of the new candidates.
   void sweep(const std::function<Candidates()>& candidates) {
     for (std::optional<size_t> place = 0; place && !judge_.is_tired();)
       place = try_from(*place, candidates());

@@ -1,5 +1,5 @@
 #pragma once
-// shrink: makes a failing run smaller for as long as it breaks the same promise (README.md). It
+// shrink: makes a failing run smaller for as long as it breaks the same guarantee (README.md). It
 // runs nothing itself: a Judge does, so that a run that crashes costs only a worker. Given the same
 // verdicts it makes the same steps.
 
@@ -12,7 +12,7 @@
 
 namespace dogfs::sim {
 
-// A run is a function of the two.
+// A scenario and a seed, which together determine a run.
 struct Capsule {
   Scenario scenario;
   uint64_t seed = 0;
@@ -21,10 +21,10 @@ struct Capsule {
 struct Finding {
   Capsule capsule;
   RunResult result;
-  Violation violation;  // the one of the result that matters
+  Violation violation;  // the violation in `result` that shrinking must preserve
 };
 
-// Of all kinds of clients, without the checkers.
+// Counts the operations of all kinds of clients, excluding the checkers.
 uint64_t operations_of(const RunResult& result);
 
 class Judge {
@@ -34,14 +34,14 @@ class Judge {
     Finding finding;
   };
   virtual ~Judge() = default;
-  // The first of the capsules that breaks the promise which `best` broke.
+  // Runs the candidates, and returns the first that breaks the same guarantee as `best`.
   virtual std::optional<Verdict> first_failing(const std::vector<Capsule>& capsules,
                                                const Finding& best) = 0;
-  // True ends the shrinking with the best so far.
+  // Returning true stops the shrinking at the smallest failing run so far.
   virtual bool is_tired() const = 0;
 };
 
-// `shrunk` is told of each step.
+// `shrunk` is called after each successful reduction.
 Finding shrink(Finding failing, Judge& judge, const std::function<void(const Finding&)>& shrunk);
 
 }  // namespace dogfs::sim

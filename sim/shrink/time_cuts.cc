@@ -74,7 +74,7 @@ Candidates end_sooner(const Scenario& scenario, const Violation&) {
           ending_at(scenario, end * 5 / 6)};
 }
 
-// Outside the budget two losses may need the time between them for repair.
+// Without a fault budget, two losses may need the time between them for repair.
 Candidates close_gaps(const Scenario& scenario, const Violation&) {
   std::vector<Duration> marks = {1s, scenario.faults_until};
   for (const Fault& fault : scenario.faults) {
@@ -85,7 +85,7 @@ Candidates close_gaps(const Scenario& scenario, const Violation&) {
   }
   std::ranges::sort(marks);
   if (!scenario.within_budget) marks.resize(2);
-  std::vector<std::pair<Duration, Duration>> gaps;  // their lengths, and where they begin
+  std::vector<std::pair<Duration, Duration>> gaps;  // each gap's length and start
   for (size_t i = 1; i < marks.size(); ++i)
     if (marks[i] - marks[i - 1] >= 1s) gaps.emplace_back(marks[i] - marks[i - 1], marks[i - 1]);
   std::ranges::sort(gaps, std::greater());

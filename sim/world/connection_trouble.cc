@@ -1,5 +1,5 @@
-// What a Connection makes of a link that is cut, loses packets or changes bytes. Each piece
-// meets the link as it is when the piece's turn has come, so the end of a fault is felt at once.
+// How a Connection handles a link that is cut, loses packets or changes bytes. Each piece meets the
+// link as it is when the piece's turn has come, so the end of a fault is felt at once.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@
 namespace dogfs::sim {
 namespace {
 
-// So many later packets make the receiver ask for a lost one at once (RFC 5681, 3.2).
+// This many later packets trigger a fast retransmit of a lost packet (RFC 5681, 3.2).
 constexpr size_t kDuplicateAcks = 3;
 
 }  // namespace

@@ -95,7 +95,7 @@ size_t Flow::step_bytes() const {
   return std::max<size_t>(packets, 1) * kPacketBytes;
 }
 
-// 0: the sender waits. It also waits for a window that is worth a segment.
+// Returns 0 if the sender must wait, which includes a window too small for a useful segment.
 size_t Flow::next_segment_bytes() const {
   const size_t unsent = written_ - sent_;
   if (unsent == 0) return 0;
@@ -118,7 +118,7 @@ void Flow::send_more() {
   }
 }
 
-// The path may have become narrower since the segment was cut.
+// The path's bandwidth may have dropped since the segment was sized.
 void Flow::retransmit_first() {
   const uint64_t offset = lost_.extract(lost_.begin()).value();
   if (const size_t step = step_bytes(); segment(offset).bytes > step) {

@@ -1,10 +1,10 @@
 #pragma once
-// Flow: one direction of a connection on a narrow or long path. It is the sender's kernel: a send
-// buffer, a congestion window, and segments that wait in the path's queues and are sent again when
-// a full queue drops them. Bytes come out in order. Partitions and faulty packets are left to the
-// Connection, which owns the flow and is kept alive by the flow's events.
+// Flow: one direction of a connection on a low-bandwidth or high-latency path. It models the
+// sender's kernel: a send buffer, a congestion window, and segments that wait in the path's queues
+// and are sent again when a full queue drops them. Bytes come out in order. Partitions and faulty
+// packets are left to the Connection, which owns the flow and is kept alive by the flow's events.
 //
-// Acknowledgements wait behind the queues of the way back, but take no room and are never lost.
+// Acknowledgements wait behind the queues of the return path, but take no space and are never lost.
 
 #include <cstddef>
 #include <cstdint>
@@ -29,7 +29,7 @@ class Flow {
   struct Ends {
     std::weak_ptr<void> owner;
     std::function<void(std::string bytes)> deliver;
-    std::function<size_t()> unread;  // of all bytes that were written
+    std::function<size_t()> unread;  // written bytes that the receiver has not read
     std::function<void()> made_room;
   };
 
@@ -37,20 +37,20 @@ class Flow {
 
   // How many bytes write() takes. `unsent_max` is as in Socket::room().
   size_t free_bytes(size_t unsent_max) const;
-  // Whether a writer that waits is woken.
+  // Whether enough buffer space is free to wake a blocked writer.
   bool is_writable(size_t unsent_max) const;
   void write(std::string_view bytes);
-  // The receiver's program has read so many bytes.
+  // Call when the receiving program has read `bytes` bytes.
   void note_read(size_t bytes);
-  // The receiver has accepted all that was delivered. Until then it acknowledges nothing.
+  // Call when the receiver has accepted all delivered bytes. Until then it acknowledges nothing.
   void note_accepted();
-  // A delivered packet turns out to be lost.
+  // Call when a fault drops a packet that this flow has already delivered.
   void note_loss();
 
   bool is_drained() const { return delivered_ == written_; }
   size_t travelling_bytes() const { return sent_ - delivered_; }
   void discard_unsent();
-  // Nothing more is delivered.
+  // Stops all further delivery.
   void stop();
 
  private:
@@ -88,7 +88,7 @@ class Flow {
   CongestionWindow window_;
   size_t buffer_bytes_;
   size_t receive_window_;
-  std::string bytes_;  // the end of the stream, with all that was not delivered
+  std::string bytes_;  // the stream's tail, which includes all undelivered bytes
   // Offsets in the stream, in descending order.
   uint64_t written_ = 0, sent_ = 0, delivered_ = 0, acknowledged_ = 0;
   size_t in_flight_ = 0;

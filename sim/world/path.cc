@@ -8,7 +8,7 @@ namespace {
 constexpr Duration kWindowMattersFrom = 1ms;
 constexpr size_t kIpAndTcpHeaderBytes = 52;
 constexpr size_t kFrameHeaderBytes = kIpAndTcpHeaderBytes + 14;
-constexpr size_t kQueuedPacketsMin = 10;  // however narrow the link is
+constexpr size_t kQueuedPacketsMin = 10;  // the minimum queue depth at any bandwidth
 
 }  // namespace
 

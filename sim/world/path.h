@@ -16,12 +16,12 @@ namespace dogfs::sim {
 // A host's own link, which all its connections share. Rates include the headers of packets.
 struct HostLink {
   uint64_t up_bytes_per_second = 0;    // 0: no limit
-  uint64_t down_bytes_per_second = 0;  // likewise
-  Duration latency{};                  // each way
+  uint64_t down_bytes_per_second = 0;  // 0: no limit
+  Duration latency{};                  // added in each direction
   Duration queue = kUsualQueue;
 };
 
-// The state of such a link.
+// The queues and the latency of one host's link.
 struct HostPort {
   Bottleneck up;
   Bottleneck down;
@@ -30,21 +30,21 @@ struct HostPort {
 
 // Bytes of streams, without headers and retransmissions.
 struct PathTraffic {
-  uint64_t bytes_sent = 0;  // taken by sockets
+  uint64_t bytes_sent = 0;  // bytes that sockets accepted for sending
   uint64_t bytes_arrived = 0;
 };
 
 struct Path {
   using Queues = boost::container::small_vector<Bottleneck*, 4>;
 
-  // Whether it is narrow or long enough for a congestion window to matter.
+  // Whether the path's bandwidth or latency makes a congestion window matter.
   bool needs_window() const;
   Queues queues() const;
-  // Without `extra`, and without the wait in queues.
+  // The one-way latency, excluding `extra` and queueing delay.
   Duration latency() const { return distance + from->latency + to->latency; }
   // How long a packet that leaves now waits behind others.
   Duration backlog(Instant now) const;
-  // Whether the first packet of so many bytes of a stream is too long to pass.
+  // Whether the first packet of a write of `bytes` exceeds the path's MTU.
   bool drops_for_size(size_t bytes) const;
 
   HostPort* from = nullptr;

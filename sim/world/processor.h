@@ -16,11 +16,11 @@ struct ProcessorCosts {
   Duration piece{};  // a system call that sends or receives
   Duration byte_sent{};
   Duration byte_received{};
-  Duration byte_handled{};  // of a message: parsing it, and doing what it asks for
-  Duration request{};       // beyond its bytes: authorising, executing and answering it
+  Duration byte_handled{};  // per message byte: parsing it and acting on it
+  Duration request{};       // per request: authorising, executing and answering it
 };
 
-// Assumed. sim/run/workloads/groups/README.md compares them with the CPU time of real servers.
+// These costs are assumed. sim/run/workloads/groups/README.md compares them with real servers.
 inline constexpr ProcessorCosts kMetadataProcessor{.event = 500ns,
                                                    .piece = 10us,
                                                    .byte_sent = 10ns,
@@ -40,9 +40,9 @@ class Processor {
   Processor(World& world, World::Owner& process, ProcessorCosts costs)
       : world_(world), process_(process), costs_(costs) {}
 
-  // As World::Owner::holds_back.
+  // Implements World::Owner::holds_back: returns true if the event must wait for the processor.
   bool holds_back(OperationRef op);
-  // The process is paused, and keeps this event itself.
+  // Call when the process is paused, and holds this event back itself.
   void forget(OperationRef op) {
     if (admitted_ == op) admitted_.reset();
   }
@@ -50,7 +50,7 @@ class Processor {
   void received(size_t bytes) { spend(costs_.piece + costs_.byte_received * bytes); }
   void handled(size_t bytes) { spend(costs_.byte_handled * bytes); }
   void served() { spend(costs_.request); }
-  // From now on all work takes so many times its cost; with 0, no time.
+  // Multiplies the cost of all later work by `slowdown`. With 0, work takes no time.
   void set_slowdown(uint64_t slowdown) { slowdown_ = static_cast<int64_t>(slowdown); }
   Duration spent() const { return spent_; }
   int64_t slowdown() const { return slowdown_; }

@@ -1,6 +1,6 @@
 #pragma once
-// RunClock: the time since a run began, one for all who take part: virtual in the simulated world,
-// that of the machine beside real servers.
+// RunClock: the time since a run began, shared by all participants. It is virtual in the simulator,
+// and the machine's time when the servers are real.
 
 #include "core/base/time.h"
 

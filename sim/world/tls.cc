@@ -74,7 +74,7 @@ Task<Result<std::string>> receive_handshake(Stream& stream) {
   co_return co_await receive_exactly(stream, length);
 }
 
-// Every stream of this world has such a socket.
+// Every simulated stream has a ConnectionSocket, so the cast is safe.
 std::unique_ptr<ConnectionSocket> socket_of(Stream stream) {
   return std::unique_ptr<ConnectionSocket>(
       static_cast<ConnectionSocket*>(stream.release().release()));

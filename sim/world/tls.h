@@ -1,8 +1,9 @@
 #pragma once
 // The model of TLS: three messages over the stream, as in TLS 1.3, after which each side has the
-// other's proof. A fault can cut the handshake anywhere. Nothing is encrypted, and no chain is
-// judged. The key of a proof is derived from the seed, so nobody shows a key without having it.
-// Owned by the network of one process; the promises are those of Network.
+// other's credential. A fault can cut the handshake anywhere. Nothing is encrypted, and no
+// certificate chain is verified. The key of a credential is derived from the seed, so nobody shows
+// a key without having it. Owned by the network of one process; the guarantees are those of
+// Network.
 
 #include <memory>
 #include <string>
@@ -25,7 +26,7 @@ class ModelledTls {
   Stream with_proof(Stream stream, TlsProof proof);
 
   Process& process_;
-  std::shared_ptr<const TlsIdentity> last_;  // deriving a key takes longer than a handshake
+  std::shared_ptr<const TlsIdentity> last_;  // cached: deriving a key takes longer than a handshake
   std::string last_message_;
 };
 

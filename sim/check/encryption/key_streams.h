@@ -13,12 +13,12 @@ namespace dogfs::sim {
 
 class KeyStreams {
  public:
-  // Once for each put. `stored` is its whole segment.
+  // Call once for each put. `stored` is the put's whole encrypted segment.
   void add(std::string_view name, std::string_view plain, std::string_view stored,
            Violations& violations);
 
  private:
-  std::map<std::string, std::string> frames_;  // their names, by the start of their key stream
+  std::map<std::string, std::string> frames_;  // frame names, by the start of their key stream
 };
 
 }  // namespace dogfs::sim

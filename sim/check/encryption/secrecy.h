@@ -1,6 +1,7 @@
 #pragma once
-// The oracle of encryption at rest. The files of encrypted directories repeat a mark, and no disk
-// may hold that mark, or a key. Pure; judges the bytes of one file of a disk at a time.
+// The oracle of encryption at rest. The files of encrypted directories repeat a plaintext marker,
+// and no disk may hold that marker, or a key. Pure; checks the bytes of one file of a disk at a
+// time.
 
 #include <cstdint>
 #include <span>
@@ -12,10 +13,10 @@
 
 namespace dogfs::sim {
 
-// As make_bytes(), with the mark in every 32 bytes.
+// Like make_bytes(), but every 32 bytes contain the plaintext marker.
 Buffer make_marked_bytes(uint64_t length, uint64_t number);
 
-// `place`: "meta-1:wal-3", for the report.
+// Reports a plaintext marker or a key in `bytes`. `place` names the file, as in "meta-1:wal-3".
 void check_secrecy(std::string_view place, std::string_view bytes,
                    std::span<const std::string> keys, Violations& violations);
 

@@ -14,7 +14,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The entry that stands for a name with the page's prefix.
+// Returns the listing entry (key or common prefix) for a name that has the page's prefix.
 std::string_view entry_for_name(const BucketTimeline::Page& page, std::string_view name) {
   const size_t slash = page.delimited ? name.find('/', page.prefix.size()) : std::string_view::npos;
   if (slash != std::string_view::npos) return name.substr(0, slash + 1);
@@ -71,7 +71,7 @@ BucketTimeline::Span BucketTimeline::surely(Naming naming) const {
   return {changes[naming.change].answered, last ? kUnanswered : changes[naming.change + 1].asked};
 }
 
-// When the file may have had no name, a name outside the page, or a name that the page shows.
+// Returns the times when the file may have had no name, a name outside the page, or a listed name.
 BucketTimeline::Spans BucketTimeline::when_page_fits(File file, const Page& page) const {
   const std::vector<Change>& changes = files_[file];
   Spans spans{{0, changes.front().answered}};
@@ -95,7 +95,7 @@ std::optional<std::string> BucketTimeline::contradiction(Moment asked, const Pag
     return !moments.empty();
   };
 
-  std::map<std::string_view, Spans> existed;  // by entry
+  std::map<std::string_view, Spans> existed;  // when each entry may have existed
   std::set<File> shown;
   for (auto at = names_.lower_bound(std::max(page.prefix, page.after)); at != names_.end(); ++at) {
     const auto& [name, naming] = *at;

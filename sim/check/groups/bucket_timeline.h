@@ -1,11 +1,11 @@
 #pragma once
 // BucketTimeline: the oracle of large listings. It knows when each name of one bucket may have
-// existed, and demands that each page and each sum shows one moment between its question and its
-// answer. Its work is linear in the names that a page covers, so a bucket may have thousands.
+// existed, and demands that each page and each sum shows one moment between its request and its
+// reply. Its work is linear in the names that a page covers, so a bucket may have thousands.
 //
-// That takes a discipline of the writers. A file has one writer, who awaits each answer, and leaves
+// The writers must follow these rules. A file has one writer, who awaits each answer, and leaves
 // the file alone after an unknown outcome. No name is used twice, and no name is also a folder. A
-// folder exists exactly while a name lies below it. Pure; owned by the load.
+// folder exists exactly while a name exists below it. Pure; owned by the workload.
 
 #include <cstdint>
 #include <map>
@@ -15,46 +15,46 @@
 
 namespace dogfs::sim {
 
-// In a name it separates a key from the rank of a version. The newest version sorts first.
+// Separates the key from the version's rank in a name. The newest version sorts first.
 inline constexpr char kRankSeparator = '\x01';
 
 class BucketTimeline {
  public:
-  // Each question and each answer is a moment of its own, in the order of real time.
+  // A logical time. Each request and each reply gets its own value, in real-time order.
   using Moment = uint64_t;
   using File = size_t;
 
   struct Page {
     std::string prefix = {};
-    bool delimited = false;  // by a slash
+    bool delimited = false;  // the listing uses a slash as its delimiter
     bool versions = false;
     std::string after = {};                 // the last entry of the page before
     std::vector<std::string> entries = {};  // keys, common prefixes, or names with ranks
     bool more = false;
   };
 
-  // --- Writers, before they send a request ---
+  // Writers call these before they send a request.
   File create(std::string name);
   void rename(File file, std::string name);
   void remove(File file) { rename(file, ""); }
-  // --- and when it is answered; they report no unknown outcome ---
+  // Writers call these when the reply arrives, and neither after an unknown outcome.
   void done(File file);
   void refused(File file);
 
-  // --- Readers ---
+  // Readers call this before they send a request.
   Moment ask() { return ++now_; }
-  // Each is called when the answer comes, and says why no moment since `asked` explains it.
+  // Call when the reply arrives. Returns the reason if no moment since `asked` explains the reply.
   std::optional<std::string> contradiction(Moment asked, const Page& page) const;
-  // `entries`: files, versions and folders.
+  // Checks a reported total. `entries` counts files, versions and folders.
   std::optional<std::string> contradiction_of_sum(Moment asked, uint64_t entries) const;
-  // The most entries that the bucket may have had since then.
+  // The most entries that the bucket may have had since `asked`.
   uint64_t entries_max(Moment asked) const;
 
  private:
   static constexpr Moment kUnanswered = UINT64_MAX;
 
   struct Change {
-    std::string name;  // afterwards; empty: the file is gone
+    std::string name;  // the file's name after the change; empty if it was removed
     Moment asked = 0;
     Moment answered = kUnanswered;
   };
@@ -62,7 +62,7 @@ class BucketTimeline {
     File file = 0;
     size_t change = 0;
   };
-  // From `first` on, and before `end`.
+  // The half-open interval [first, end).
   struct Span {
     Moment first = 0;
     Moment end = kUnanswered;
@@ -77,7 +77,7 @@ class BucketTimeline {
   Span possibly(Naming naming) const;
   Span surely(Naming naming) const;
   Spans when_page_fits(File file, const Page& page) const;
-  // For each moment from `asked` on.
+  // Returns the bounds on the bucket's entry count for each moment from `asked` on.
   std::vector<Bounds> entry_bounds(Moment asked) const;
 
   Moment now_ = 0;

@@ -9,8 +9,8 @@
 
 namespace dogfs::sim {
 
-// kCorrupt if the groups' credits and sums of a directory exceed its quota. Nothing is judged while
-// a group has locks, because it may lack an outcome.
+// Returns kCorrupt if the groups' credits and usage for a directory exceed its quota. Checks
+// nothing while a group has locks, because that group may still await a transaction's outcome.
 Result<> check_lent_room(const std::vector<const metadata::Tables*>& groups);
 
 }  // namespace dogfs::sim

@@ -1,6 +1,6 @@
 #pragma once
-// Whether the rows of an export are of one moment, as far as its names show. An export that reads
-// two groups at different times loses or doubles a name that moved between them. Pure.
+// Checks by its names that a metadata export shows one point in time. An export that reads two
+// groups at different times loses or doubles a name that moved between them. Pure.
 
 #include <vector>
 
@@ -9,8 +9,8 @@
 
 namespace dogfs::sim {
 
-// kInvariants, once, unless every name leads to a row, no row has two names, and every published
-// file has one.
+// Reports kInvariants, once, unless every name leads to a row, no row has two names, and every
+// published file has a name.
 void check_exported_names(const std::vector<metadata::ImportedRow>& rows, Violations& violations);
 
 }  // namespace dogfs::sim

@@ -1,6 +1,6 @@
 #pragma once
-// The oracle group_layout: where the groups of a settled cluster may lie. It shares no code with
-// the product's plan.
+// The oracle group_layout: checks which servers hold the metadata groups of a settled cluster. It
+// shares no code with the product's plan.
 
 #include <map>
 #include <set>
@@ -16,12 +16,12 @@ struct SeenLayout {
     std::string zone;
   };
   std::map<NodeId, Server> running;
-  std::map<GroupId, std::set<NodeId>> voters;  // of all groups but the root group
+  std::map<GroupId, std::set<NodeId>> voters;  // for every metadata group except the root group
 };
 
-// The first broken promise, or nothing. Each group has three voters that run. They are in different
-// zones, and on different machines, if three of these run. Groups lie on few sets of servers: two
-// groups that each share a server with a third group also share one with each other.
+// Describes the first broken rule, or returns "". Each group has three running voters. They are in
+// different zones, and on different machines, if three of those are up. Groups use few sets of
+// servers: two groups that each share a server with a third group also share one with each other.
 std::string flaw_of_layout(const SeenLayout& layout);
 
 }  // namespace dogfs::sim

@@ -169,7 +169,7 @@ class ImportTrial {
     return fail(Code::kCorrupt, "the cluster will give the ids of the exported cluster again");
   }
 
-  // No primary of the exported cluster may take another record.
+  // Append blocks must be imported closed, so that no primary of the old cluster can add a record.
   static bool is_imported(std::string_view key, std::string_view exported, std::string_view found) {
     if (metadata::key::tag_of(key) != metadata::Tag::kBlock) return found == exported;
     const auto before = metadata::decode<metadata::BlockRow>(exported);

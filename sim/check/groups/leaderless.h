@@ -1,6 +1,6 @@
 #pragma once
-// A group whose majority is well has a leader. Availability (../availability.h) asks only the group
-// of one path; this judges every group, between the same disturbances. Pure.
+// Checks that every metadata group with a healthy majority has a leader between faults. The
+// availability oracle (../availability.h) probes only the group of one path. Pure.
 
 #include <vector>
 
@@ -17,8 +17,8 @@ struct Leaderless {
   Instant from, until;
 };
 
-// kLiveness for each such time of which more than `elected_within` lies between two disturbances,
-// while every majority is well.
+// Reports kLiveness for each leaderless period that lasts more than `elected_within` between two
+// disturbances, while every majority is healthy.
 void check_leaderless(const std::vector<Disturbance>& disturbances,
                       const std::vector<Leaderless>& times, Duration elected_within,
                       Violations& violations);

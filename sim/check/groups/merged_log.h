@@ -23,7 +23,7 @@
 
 namespace dogfs::sim {
 
-// The next entry of this group was committed.
+// Records when a group's next log entry was first seen committed.
 struct FirstCommit {
   GroupId group;
   Instant when;
@@ -33,37 +33,37 @@ class MergedLog {
  public:
   using LedgerOf = std::function<const RaftSafety&(GroupId)>;
 
-  // `order` only grows. It outlives this, as do the ledgers and `violations`.
+  // `order` only grows. It must outlive this object, as must the ledgers and `violations`.
   MergedLog(const std::vector<FirstCommit>& order, LedgerOf ledger_of, ShadowReplica::Decode decode,
             Violations& violations);
   MergedLog(const MergedLog&) = delete;
   MergedLog& operator=(const MergedLog&) = delete;
 
-  // As those of ShadowReplica, for all groups.
+  // These act like the ShadowReplica methods of the same names, on all groups.
   void follow();
   void finish();
   bool is_whole() const;
 
   bool partitioned() const { return groups_.size() > 1; }
-  // By merged index. Steps of groups, referrals and unfinished entries are left out: they change
-  // nothing that a client sees.
+  // The committed commands, by merged index. Internal steps of groups, referrals and unfinished
+  // entries are left out: they change nothing that a client sees.
   const std::vector<CommittedCommand>& commands() const { return commands_; }
   // The rows of all groups as one state. Its tables last until the next entry is applied.
   const metadata::StateMachine& state() const;
-  // A state that agrees with state() in the rows of this slot. It seldom costs a join. Slot 0 has
-  // the settings and the cluster map.
+  // A state that agrees with state() in the rows of this slot. It seldom needs to merge the groups'
+  // rows. Slot 0 has the settings and the cluster map.
   const metadata::StateMachine& state_of_slot(Slot slot) const;
-  // The rows of each group, which cost no join.
+  // Returns each group's own tables, without the cost of merging them.
   std::vector<const metadata::Tables*> tables() const;
   const SnapshotWatch& snapshots() const { return snapshots_; }
   LogIndex applied() const { return applied_; }
-  // kCorrupt if the groups disagree, or if a group miscounts the results of its sessions.
+  // Returns kCorrupt if the groups disagree, or if a group miscounts the results of its sessions.
   Result<> check_groups() const;
 
   std::vector<GroupId> groups() const;
   const ShadowReplica& shadow(GroupId group) const { return groups_.at(group).shadow; }
 
-  // The merged index of the entry at a position that a server named; nothing if none is applied.
+  // Converts a log position from a server to its merged index. Nothing if it is not applied.
   std::optional<LogIndex> merged(LogIndex position) const;
   // The merged index that was reached before this moment.
   LogIndex reached_before(Instant when) const;
@@ -75,7 +75,7 @@ class MergedLog {
   struct Group {
     ShadowReplica shadow;
     LogIndex base;                 // the index of the split; 0 for the root group
-    std::vector<LogIndex> merged;  // of the entries from `base` on
+    std::vector<LogIndex> merged;  // the merged indexes of the entries from `base` on
   };
 
   bool next_is_applied() const;
@@ -93,8 +93,8 @@ class MergedLog {
   OutcomeWatch outcomes_;
   SpreadWatch spread_;
   SnapshotWatch snapshots_{violations_};
-  LogIndex applied_;      // a merged index
-  bool stopped_ = false;  // at a violation
+  LogIndex applied_;      // the merged index of the last applied entry
+  bool stopped_ = false;  // a violation has stopped the replay
   mutable metadata::StateMachine joined_;
   uint64_t referrals_ = 0;
   uint64_t decided_ = 0;

@@ -42,9 +42,9 @@ bool brings_outcome(const metadata::Command& command, const metadata::Transactio
          unlock->outcome->since == since;
 }
 
-// The coordinator may be lost now. The participant must then go on reading, and storing, too,
-// unless the meaning of operations changes. Only the change's own lock is judged: a transaction
-// from before the upgrade to kAgingVersion may still hold the row of the settings.
+// If the coordinator is lost now, the participant must keep serving reads, and writes too unless
+// the meaning of operations changes. Only the change's own lock is checked: a transaction from
+// before the upgrade to kAgingVersion may still hold the row of the settings.
 Result<> check_pending_settings(const metadata::Tables& participant,
                                 const metadata::TransactionId& transaction,
                                 const metadata::Operation& change) {

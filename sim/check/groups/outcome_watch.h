@@ -1,6 +1,6 @@
 #pragma once
-// OutcomeWatch: the rules that bring the outcome of a committed decision to its participant. Each
-// is reported as kInvariants.
+// OutcomeWatch: checks how a committed transaction's outcome reaches a participant group. A broken
+// rule is reported as kInvariants.
 //
 //  1. When the decision is committed, the participant still has the lock that the outcome names.
 //  2. That lock is exclusive for each directory, name and file that the outcome writes.
@@ -29,7 +29,7 @@ class OutcomeWatch {
 
   OutcomeWatch(TablesOf tables_of, Violations& violations);
 
-  // Each command in the merged order, when its group has just applied it.
+  // Call for each command in merged order, just after its group has applied it.
   void follow(GroupId group, const metadata::Command& command);
 
  private:
@@ -39,7 +39,7 @@ class OutcomeWatch {
   const TablesOf tables_of_;
   Violations& violations_;
   std::set<metadata::TransactionId> decided_;
-  // By participant: the outcomes that it has yet to install, with their LockRow::since.
+  // For each participant, the transactions that it has yet to apply, with their LockRow::since.
   std::map<GroupId, std::map<metadata::TransactionId, LogIndex>> owed_;
 };
 

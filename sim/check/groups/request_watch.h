@@ -15,14 +15,15 @@
 
 namespace dogfs::sim {
 
-// The entry only told its client to ask again: at another group, or with a route. Nothing was done.
+// Whether the entry changed nothing and only told its client to retry, at another group or with a
+// route.
 bool is_referred(const CommittedCommand& committed);
 
 class RequestWatch {
  public:
   explicit RequestWatch(Violations& violations) : violations_(violations) {}
 
-  // Each command that was not left unfinished, in the merged order and with its merged index.
+  // Call for each finished command, in merged order and with its merged index.
   void follow(GroupId group, const CommittedCommand& committed);
   void split_off(GroupId group, LogIndex merged) { born_[group] = merged; }
 
@@ -34,9 +35,9 @@ class RequestWatch {
   };
 
   Violations& violations_;
-  std::map<RequestName, First> first_;  // of the answers that were no refusal
+  std::map<RequestName, First> first_;  // each request's first answer that was no refusal
   std::map<GroupId, LogIndex> born_;
-  std::map<std::pair<GroupId, ClientId>, LogIndex> expired_;  // last
+  std::map<std::pair<GroupId, ClientId>, LogIndex> expired_;  // each session's latest expiry
 };
 
 }  // namespace dogfs::sim

@@ -32,7 +32,7 @@ struct Moment {
 struct SharedFiles {
   std::map<std::string_view, size_t> names;
   std::map<size_t, Records> files;
-  std::map<size_t, size_t> held;  // by the step that opened, removed or copied the file
+  std::map<size_t, size_t> held;  // file ids, by the step that opened, removed or copied the file
 
   bool hold(const Step& step) {
     if (!names.contains(step.path)) return false;
@@ -82,7 +82,7 @@ struct SharedFiles {
     return true;
   }
 
-  // False: the step cannot succeed in this state.
+  // Returns false if the step cannot succeed in this state.
   bool perform(const Step& step) {
     if (has_two_moments(step) && !held.contains(step.number)) return false;
     switch (step.action) {

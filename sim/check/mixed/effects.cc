@@ -1,4 +1,4 @@
-// The rules for a single step, judged by the inventories before and after it.
+// The rules for a single step, checked against the inventories before and after it.
 
 #include <algorithm>
 #include <map>
@@ -13,7 +13,7 @@
 namespace dogfs::sim::mixed {
 namespace {
 
-// Less than any claim lasts, and than the trash keeps a file.
+// Shorter than any mount's lease, and than the time that the trash keeps a file.
 constexpr Duration kBriefly = 1s;
 
 // The isolated step that made each version, by its path and id.
@@ -162,7 +162,8 @@ class StepEffect {
       return;
     const std::string to = directory_of(path_);
     const std::string from = directory_of(step_.source);
-    if (!source_->linked && source_->path != step_.source) return;  // it moved after the open
+    // The source moved after the open.
+    if (!source_->linked && source_->path != step_.source) return;
     if (to != from && !source_->linked && setting(Setting::kEncryption, to).least == 1 &&
         setting(Setting::kEncryption, from).most == 0)
       demand("encryption", new_->plain_bytes == 0, "took a plain file into an encrypted directory");
@@ -206,7 +207,7 @@ class StepEffect {
            on.least == 1 ? "bypassed the trash" : "used a trash that is off");
   }
 
-  // The parts of uploads and open append blocks may count, too.
+  // The parts of uploads and open append blocks may count against a quota, too.
   void check_quota_refusal() {
     if (step_.handle && (old_ == nullptr || old_->linked)) return;
     uint64_t records = step_.offset + step_.count + step_.records.size();

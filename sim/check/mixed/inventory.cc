@@ -61,7 +61,7 @@ class OwnedRows {
   std::vector<std::pair<metadata::SlotRange, const metadata::BTreeView*>> groups_;
 };
 
-// The log of a file need survive only one loss until its conversion; that of a pack has all its
+// A file's append log need survive only one loss until its conversion; a pack's log has all its
 // replicas. A block is weaker from the moment that a conversion has decided so.
 uint32_t losses_of_block(const OwnedRows& rows, const metadata::BlockRow& block) {
   uint32_t losses = block.policy.parity_shards();
@@ -87,7 +87,7 @@ void add_storage(const OwnedRows& rows, const metadata::FileRow& row, Item& item
   }
 }
 
-// A further name has the labels of its own version, and the bytes of the file that it leads to.
+// A hard link has the labels of its own version, and the bytes of the file that it names.
 void add_item(const OwnedRows& rows, const NamedDentry& entry, std::string path,
               std::vector<Item>& items) {
   const auto name = rows.file(entry.dentry.file());

@@ -18,7 +18,7 @@ class Tables;
 
 namespace dogfs::sim::mixed {
 
-// The losses that a file survives if it has no bytes on chunk servers.
+// The number of server losses tolerated by a file that has no bytes on chunk servers.
 inline constexpr uint32_t kAnyLosses = UINT32_MAX;
 inline constexpr std::string_view kUnversioned = "null";
 
@@ -34,7 +34,7 @@ struct Item {
   WallTime modified = {};
   std::string owner = {};
   std::optional<uint16_t> mode = {};
-  uint32_t losses = kAnyLosses;  // of chunk servers, that its weakest block is made to survive
+  uint32_t losses = kAnyLosses;  // chunk server losses that the weakest block tolerates
   uint64_t plain_bytes = 0;
   bool retained = false;
   bool operator==(const Item&) const = default;
@@ -42,14 +42,14 @@ struct Item {
 
 struct Inventory {
   std::vector<Item> items;       // without delete markers
-  std::vector<Item> trash = {};  // removed from these buckets; the path is that in the trash
+  std::vector<Item> trash = {};  // files removed from these buckets, with their trash paths
 
-  // Null if there is no such item.
+  // These lookups return null if there is no such item.
   const Item* current(std::string_view path) const;
   const Item* current(InodeId file) const;
   const Item* version(std::string_view path, std::string_view id) const;
   const Item* in_trash(InodeId file) const;
-  // Of the files with one name, or of each name of the files with several.
+  // Sums the lengths of files with one name or, if `linked`, of each name of hard-linked files.
   uint64_t bytes_below(std::string_view directory, bool linked) const;
   bool operator==(const Inventory&) const = default;
 };

@@ -39,12 +39,12 @@ enum class Action : uint8_t {
   kAppend,
   kWrite,
   kTruncate,
-  kCopyRange,  // the first `count` records of the file that step `origin` opened
+  kCopyRange,  // copies the first `count` records of the file that step `origin` opened
   kRename,
-  kLink,     // of the file that step `origin` opened
-  kRestore,  // from the trash, of the file that step `origin` removed
+  kLink,     // links the file that step `origin` opened
+  kRestore,  // restores from the trash the file that step `origin` removed
   kRemove,
-  kDeleteVersion,  // only of a noncurrent or retained version
+  kDeleteVersion,  // deletes only a noncurrent or retained version
   kChmod,
 };
 
@@ -52,8 +52,8 @@ enum class Ending : uint8_t {
   kDone,
   kMissing,
   kOverQuota,
-  kRefused,  // by another rule
-  kFailed,   // in an outage, surely without an effect
+  kRefused,  // refused by a rule other than a quota
+  kFailed,   // failed in an outage, and certainly had no effect
   kUnknown,
 };
 
@@ -66,41 +66,41 @@ struct Step {
   std::optional<size_t> handle = {};  // the step that opened the file; `path` was its name then
   std::optional<size_t> origin = {};
   uint64_t offset = 0;   // in records
-  uint64_t count = 0;    // likewise; the length of a truncation and of a stat
-  Records records = {};  // that were written, or read
+  uint64_t count = 0;    // in records; for a truncation or a stat, the file's length
+  Records records = {};  // the records that were written or read
   std::string owner = {};
   uint16_t mode = 0;
   bool appends = false;          // the file is opened with O_APPEND
-  bool is_last_attempt = false;  // of the final audit to read the file
+  bool is_last_attempt = false;  // the final audit's last attempt to read the file
 
   Ending ending = Ending::kUnknown;
   std::string error = {};
   std::string etag = {};
-  std::optional<WallTime> modified = {};  // as a stat gave it
-  std::optional<uint32_t> losses = {};    // of the storage policy that a stat gave
+  std::optional<WallTime> modified = {};  // the modification time that a stat returned
+  std::optional<uint32_t> losses = {};    // losses tolerated by the policy that a stat returned
 
   std::string client = {};
-  size_t number = 0;  // its place in the journal
+  size_t number = 0;  // the step's index in the journal
   Instant began = {};
   Instant ended = kNever;
   bool alone = true;  // no other change can have taken effect during the step
-  // Null while the committed log could not be followed to its end.
+  // The inventories around the step. Null if the committed log could not be replayed to its end.
   std::shared_ptr<const Inventory> before = {}, after = {};
 
   bool changes() const { return action >= Action::kCreate; }
   bool is_native_append() const { return action == Action::kAppend && !handle; }
   bool is_done() const { return ending == Ending::kDone; }
   bool is_open() const { return ending == Ending::kUnknown; }
-  // The difference between its inventories is its own effect.
+  // Whether the step alone caused the difference between `before` and `after`.
   bool is_isolated() const { return alone && before && after; }
 };
 
 enum class Setting : uint8_t {
-  kVersioning,  // of a bucket: one of the three values below
-  kRetention,   // of a bucket: 1 with a default retention in compliance mode
-  kQuota,       // of a bucket or a directory, in bytes
-  kLosses,      // of a directory: the losses that its storage policy survives
-  kEncryption,  // of a directory: 0 or 1
+  kVersioning,  // a bucket's versioning: one of the kVersions constants
+  kRetention,   // 1 if a bucket has a default retention in compliance mode
+  kQuota,       // the quota of a bucket or a directory, in bytes
+  kLosses,      // the server losses that a directory's storage policy tolerates
+  kEncryption,  // 1 if a directory is encrypted, otherwise 0
 };
 inline constexpr uint64_t kVersionsOff = 0, kVersionsSuspended = 1, kVersionsOn = 2;
 inline constexpr uint64_t kUnlimited = UINT64_MAX;
@@ -111,7 +111,7 @@ struct Sighting {
 };
 
 struct Journal {
-  // Each of the two takes the inventory of that moment. The step stays at its address.
+  // begin() and end() record the current inventory. The returned reference stays valid.
   Step& begin(Step step, Instant now, std::optional<Inventory> inventory);
   void end(Step& step, Instant now, std::optional<Inventory> inventory);
   std::shared_ptr<const Inventory> note(Instant now, std::optional<Inventory> inventory);
@@ -123,12 +123,12 @@ struct Journal {
   std::deque<Step> steps = {};
   std::vector<Sighting> sightings = {};
   std::map<std::pair<Setting, std::string>, Timeline> settings = {};
-  bool settled = false;  // at the last sighting, every writer had closed its files or had expired
+  bool settled = false;  // by the last inventory, every writer had closed its files or expired
 };
 
 std::string_view name_of(Action action);
 std::string_view name_of(Via via);
-// "step 7 of mount-1 (mount write /a/b at 2 [41 42]: done)".
+// Returns text like "step 7 of mount-1 (mount write /a/b at 2 [41 42]: done)".
 std::string describe(const Step& step);
 
 }  // namespace dogfs::sim::mixed

@@ -88,8 +88,8 @@ class LastingRules {
            describe(first), describe(step), rule == "etag" ? "ETag" : "version, time and length");
   }
 
-  // Appended bytes count only when their block is sealed. A hard link can begin to count when
-  // another name is removed, which is never refused.
+  // Appended bytes count against a quota only when their block is sealed. A hard link can begin to
+  // count when another name is removed, which is never refused.
   void check_quota(const std::string& directory, const Timeline& timeline, const Inventory& earlier,
                    const Inventory& later) {
     const uint64_t quota = timeline.during(time_).most;
@@ -130,7 +130,7 @@ class LastingRules {
            "version {} of {} was noncurrent or retained, and has changed", item.version, item.path);
   }
 
-  // Of a finished version, once.
+  // Checks the retention of a finished version, once for each version.
   void check_retention(const Item& item) {
     const auto absent = absent_at_.find({item.path, item.version});
     if (absent == absent_at_.end() || !finished_.insert(absent->first).second) return;
@@ -146,7 +146,7 @@ class LastingRules {
   Tally& judged_;
   Violations& violations_;
   Interval time_;
-  std::map<VersionName, Instant> absent_at_;  // the last time before it appeared
+  std::map<VersionName, Instant> absent_at_;  // when each version was last seen not to exist yet
   std::set<VersionName> finished_;
   std::set<VersionName> appended_;
   std::map<std::string, const Step*> by_etag_;

@@ -15,7 +15,7 @@ struct Surroundings {
   Timeline trash{0};           // 1: the cluster has a trash
   WallTime wall_start = {};    // the true time when the run began
   Duration clock_error = {};   // no wall clock is ever further from the true time
-  Instant calm_from = kNever;  // from then on no step may fail
+  Instant calm_from = kNever;  // no step may fail after this time
   bool durable = true;         // the final audit must be able to read every file
 };
 

@@ -1,5 +1,5 @@
 #pragma once
-// Timeline: the values that a setting may have had, judged only by the operator's requests and
+// Timeline: the values that a setting may have had, inferred only from the operator's requests and
 // their answers. A request that was never confirmed may take effect at any later time, or never.
 // Pure.
 
@@ -20,7 +20,7 @@ class Timeline {
  public:
   struct Change {
     uint64_t value = 0;
-    Instant began;  // kNever: it was refused
+    Instant began;  // kNever if the request was refused
     Instant confirmed = kNever;
   };
   struct Bounds {
@@ -30,7 +30,7 @@ class Timeline {
 
   explicit Timeline(uint64_t first) : changes_{{first, Instant(), Instant()}} {}
 
-  // The change stays at its address.
+  // Records a request to set `value`. The returned reference stays valid.
   Change& begin(uint64_t value, Instant now) { return changes_.emplace_back(Change{value, now}); }
 
   Bounds during(Interval time) const {

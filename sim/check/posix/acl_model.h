@@ -19,13 +19,13 @@ struct AclModel {
   AclModel after_chmod(uint32_t bits) const {
     return {user_id, bits >> 6 & 7, user, group, bits >> 3 & 7, bits & 7};
   }
-  // As the default ACL of a directory. The umask does not count.
+  // The ACL that a new file inherits if this is its directory's default ACL. The umask is ignored.
   AclModel of_new_file(uint32_t bits) const { return after_chmod(mode() & bits); }
-  // Of a user outside the file's group. Linux ignores an ACL with an empty mask.
+  // The rights of a user outside the file's group. Linux ignores an ACL with an empty mask.
   uint32_t rights_of(uint32_t uid) const {
     return uid == user_id && mask != 0 ? user & mask : others;
   }
-  // As getxattr(2) gives it.
+  // Encodes the ACL as getxattr(2) returns it.
   std::string xattr() const {
     std::string out;
     for (const uint32_t word :

@@ -11,14 +11,14 @@
 
 namespace dogfs::sim::posix {
 
-// One life of a mount. 0: a client of another kind.
+// Identifies one incarnation of a mount. 0 stands for a client that is not a mount.
 using MountId = uint32_t;
 
 struct ChangeTimes {
   MountId mount = 0;
   Instant began;
-  Instant returned = kNever;  // the call has succeeded
-  // So has a later fsync or close. Without that the change may take effect at any time, or never.
+  Instant returned = kNever;  // when the call returned success
+  // When a later fsync or close succeeded. Without one, the change may apply at any time, or never.
   Instant confirmed = kNever;
 
   bool is_confirmed() const { return confirmed != kNever; }
@@ -30,20 +30,20 @@ struct ChangeTimes {
 
 struct ReadTimes {
   MountId mount = 0;
-  Instant fresh_from;  // when its open began, or its lock was asked for
+  Instant fresh_from;  // when the reader began its open or requested its lock
   Instant began = {};
   Instant ended = {};
 
   bool may_see(const ChangeTimes& change) const { return change.began < ended; }
-  // It sees this change, or a later change.
+  // Whether the read must see this change or a later change.
   bool must_see(const ChangeTimes& change) const {
     return change.confirmed < fresh_from || (mount != 0 && mount == change.mount &&
                                              change.is_confirmed() && change.returned < began);
   }
 };
 
-// Of the changes of one value, which have a member `times`, those whose value the read may give.
-// Null stands for the value before all changes.
+// Returns the changes whose value the read may return. All `changes` are to one value, and have a
+// member `times`. Null stands for the initial value.
 template <class Change>
 std::vector<const Change*> visible_changes(const std::vector<const Change*>& changes,
                                            const ReadTimes& read) {
@@ -60,9 +60,9 @@ std::vector<const Change*> visible_changes(const std::vector<const Change*>& cha
   return visible;
 }
 
-// "mount 3, fresh from 2.104 s".
+// Returns text like "mount 3, fresh from 2.104 s".
 std::string describe(const ReadTimes& read);
-// "mount 2 at 1.870 s, confirmed at 1.902 s".
+// Returns text like "mount 2 at 1.870 s, confirmed at 1.902 s".
 std::string describe(const ChangeTimes& change);
 std::string in_seconds(Instant when);
 

@@ -19,7 +19,8 @@ ChangeTimes& FileModel::truncate(ChangeTimes times, uint64_t length) {
   return changes_.emplace_back(times, length, UINT64_MAX).times;
 }
 
-// The same changes cover the whole stretch. A kernel may still have its pages from different times.
+// The same changes cover the whole range, but a kernel may have cached its pages at different
+// times.
 void FileModel::explain_stretch(const Read& read, uint64_t begin, uint64_t end,
                                 const std::vector<const Change*>& visible, Finding& finding) {
   const std::string_view got =
@@ -101,7 +102,8 @@ void FileModel::judge(std::string_view name, Violations& violations) const {
                      "{} has {} bytes for {}, but {}", name, length, describe(times), *fault);
   for (const Read& read : reads_) {
     Finding finding = explain(read, read.times);
-    // A version that has some change also has all changes that were confirmed before that began.
+    // A version that contains a change also contains all changes confirmed before that change
+    // began.
     const bool may_mix =
         read.one_version && finding.fault.empty() && finding.latest_seen > read.times.fresh_from;
     if (may_mix)

@@ -21,18 +21,18 @@ class FileModel {
   struct Read {
     ReadTimes times;
     uint64_t offset = 0;
-    std::string bytes;         // with zeros from the end of the file on
+    std::string bytes;         // padded with zeros beyond the end of the file
     bool one_version = false;  // a download: the file had all these bytes at one moment
   };
 
-  // The caller completes the times. They last as long as the model.
+  // These record a change. The caller fills in the returned times, which the model owns.
   ChangeTimes& write(ChangeTimes times, uint64_t offset, Buffer bytes);
   ChangeTimes& punch_hole(ChangeTimes times, uint64_t offset, uint64_t length);
   ChangeTimes& truncate(ChangeTimes times, uint64_t length);
   void read(Read read) { reads_.push_back(std::move(read)); }
   void read_length(ReadTimes times, uint64_t length) { lengths_.emplace_back(times, length); }
 
-  // kPosixModel for each read that the changes do not explain.
+  // Reports kPosixModel for each read that the changes do not explain.
   void judge(std::string_view name, Violations& violations) const;
 
  private:
@@ -40,15 +40,15 @@ class FileModel {
     ChangeTimes times;
     uint64_t begin = 0;
     uint64_t end = 0;
-    Buffer bytes = {};  // none: zeros
+    Buffer bytes = {};  // empty if the change writes zeros
 
     bool truncates() const { return end == UINT64_MAX; }
-    // The least length of the file after it.
+    // The minimum length of the file after this change.
     uint64_t reach() const { return truncates() ? begin : bytes.empty() ? 0 : end; }
   };
   struct Finding {
     std::string fault = {};    // empty: every byte is explained
-    Instant latest_seen = {};  // some change that it has seen began so late
+    Instant latest_seen = {};  // the read saw a change that began at this time or later
   };
 
   Finding explain(const Read& read, const ReadTimes& times) const;

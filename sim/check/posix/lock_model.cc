@@ -25,13 +25,13 @@ void LockModel::judge_exclusion(std::string_view name, Violations& violations) c
                        holder_of(*first), holder_of(*next));
 }
 
-// A write counts if it was confirmed, or was seen by a section that counts.
+// A write took effect if it was confirmed, or was read by a critical section that took effect.
 void LockModel::judge(std::string_view name, Violations& violations) const {
   judge_exclusion(name, violations);
   std::map<uint64_t, const Section*> writers;
   for (const Section& section : sections_)
     if (section.wrote != 0) writers[section.wrote] = &section;
-  std::map<uint64_t, const Section*> replacers;  // by the value that they have replaced
+  std::map<uint64_t, const Section*> replacers;  // writers, by the value that they replaced
   for (const Section& section : sections_) {
     if (!section.saw || (!section.confirmed && !section.was_held())) continue;
     if (*section.saw != 0 && !writers.contains(*section.saw))

@@ -13,24 +13,24 @@
 
 namespace dogfs::sim::posix {
 
-// From the grant of a lock to its release.
+// A critical section, from the grant of a lock to its release.
 struct Section {
   MountId mount = 0;
   bool exclusive = true;
   Instant granted;
-  Instant held_until = {};           // an unlock that began then has succeeded
-  std::optional<uint64_t> saw = {};  // 0 before the first write
-  uint64_t wrote = 0;                // 0: nothing
-  bool confirmed = false;            // by fsync
+  Instant held_until = {};           // when the successful unlock call began
+  std::optional<uint64_t> saw = {};  // the value read; 0 before the first write
+  uint64_t wrote = 0;                // the value written; 0 if there was no write
+  bool confirmed = false;            // an fsync confirmed the write
 
   bool was_held() const { return held_until > granted; }
 };
 
 class LockModel {
  public:
-  // The caller completes the section. It lasts as long as the model.
+  // Records a critical section. The caller fills in the returned section, which the model owns.
   Section& enter(Section section) { return sections_.emplace_back(section); }
-  // kPosixModel for locks that overlap, for lost updates and for stale reads.
+  // Reports kPosixModel for locks that overlap, for lost updates and for stale reads.
   void judge(std::string_view name, Violations& violations) const;
 
  private:

@@ -20,10 +20,10 @@ class LogModel {
   // A record's first bytes are its name, which no other record has.
   static constexpr size_t kNameBytes = 8;
 
-  // The caller completes the times. They last as long as the model.
+  // Records an append. The caller fills in the returned times, which the model owns.
   ChangeTimes& append(ChangeTimes times, Buffer record);
-  // From the start of the file to its end. A length that a kernel has kept, or has guessed after
-  // its own append, may end within a record; so only a read that `is_last` has to end with one.
+  // A read of the whole file. A length that the kernel cached, or guessed after its own append, may
+  // end inside a record. So only a read with `is_last` must end at a record boundary.
   struct Read {
     ReadTimes times;
     std::string bytes;
@@ -31,7 +31,7 @@ class LogModel {
   };
   void read(Read read) { reads_.push_back(std::move(read)); }
 
-  // kPosixModel for each read that breaks a promise.
+  // Reports kPosixModel for each read with torn, repeated, missing or reordered records.
   void judge(std::string_view name, Violations& violations) const;
 
  private:
@@ -40,7 +40,7 @@ class LogModel {
     Buffer bytes;
   };
 
-  // Empty if it has none. `order` has the records of the reads before it.
+  // Describes the read's violation, or returns "". `order` has the records of earlier reads.
   std::string fault_of(const Read& read, std::vector<const Record*>& order) const;
 
   std::map<std::string, Record, std::less<>> records_;  // by name

@@ -21,7 +21,7 @@ class NameTree {
  public:
   using Place = std::pair<uint64_t, std::string>;
 
-  // The errors that POSIX allows for the call here; none: it succeeds.
+  // Returns the errors that POSIX allows for the call in this tree; empty if it must succeed.
   std::set<int> errors_of(const NameCall& call) const {
     const NamedInode* found = find({call.directory, call.name});
     const NamedInode* target = find({call.to_directory, call.to_name});
@@ -63,13 +63,13 @@ class NameTree {
     return errors_of(call).contains(error);
   }
 
-  // Of a call without errors.
+  // Whether this tree gives the same result as a call that succeeded.
   bool gives_answer(const NameCall& call) const {
     if (call.verb == NameVerb::kList) return list(call.directory) == call.listed;
     return *find({call.directory, call.name}) == call.inode;
   }
 
-  // False: the name led to that inode already, and then a rename does nothing.
+  // Returns false if the name already refers to that inode, in which case a rename does nothing.
   bool replace_name(const Place& place, NamedInode inode) {
     return std::exchange(names_[place], inode) != inode;
   }

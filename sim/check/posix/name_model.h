@@ -32,17 +32,17 @@ struct NameCall {
   MountId mount = 0;
   uint64_t directory = kTop;
   std::string name = {};
-  uint64_t to_directory = kTop;  // of kLink and kRename
+  uint64_t to_directory = kTop;  // the target directory of kLink and kRename
   std::string to_name = {};
   bool no_replace = false;
-  NamedInode inode = {};  // that was found, made or linked
+  NamedInode inode = {};  // the inode that was found, created or linked
   std::map<std::string, NamedInode> listed = {};
   Instant began = {};
   Instant ended = kNever;
-  int error = kUnanswered;  // or 0, or an errno
+  int error = kUnanswered;  // 0 or an errno once the call has returned
 
   bool changes() const { return verb > NameVerb::kList; }
-  // It may take effect at any time, or never.
+  // Whether the outcome is unknown: the call may take effect at any time, or never.
   bool is_open() const;
 };
 
@@ -50,12 +50,12 @@ std::string describe(const NameCall& call);
 
 class NameModel {
  public:
-  // The caller completes the call. It lasts as long as the model.
+  // Records a call. The caller fills in the returned call, which the model owns.
   NameCall& begin(NameCall call) { return calls_.emplace_back(std::move(call)); }
-  // More calls would make the search long.
+  // Whether more calls would make the linearizability search too slow.
   bool is_used_up() const;
 
-  // kPosixModel if no order explains the answers.
+  // Reports kPosixModel if no order of the calls explains their results.
   Verdict judge(std::string_view name, Violations& violations) const;
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
-// The oracle against a segment's seed that serves two writes in place. Both would have one key and
-// the same nonces. It reads the committed log. Pure.
+// Checks in the committed log that no two in-place writes use the same seed for an encrypted
+// segment. Both would have the same key and the same nonces. Pure.
 
 #include <cstdint>
 #include <vector>
@@ -10,7 +10,7 @@
 
 namespace dogfs::sim::posix {
 
-// kSecrecy for each seed that comes again. Gives the number of seeds.
+// Reports kSecrecy for each reused seed. Returns the number of seeds.
 uint64_t check_segment_seeds(const std::vector<CommittedCommand>& commands, Violations& violations);
 
 }  // namespace dogfs::sim::posix

@@ -14,12 +14,12 @@ namespace dogfs::sim::posix {
 
 class ValueModel {
  public:
-  // The caller completes the times. They last as long as the model.
+  // Records a change. The caller fills in the returned times, which the model owns.
   ChangeTimes& change(ChangeTimes times, std::string value);
-  // "": there is no value, as before the first change.
+  // Records a read. An empty `value` means no value, as before the first change.
   void read(ReadTimes times, std::string value);
 
-  // kPosixModel for each read that close-to-open does not allow.
+  // Reports kPosixModel for each read that close-to-open does not allow.
   void judge(std::string_view name, Violations& violations) const;
 
  private:

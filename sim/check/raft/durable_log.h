@@ -1,6 +1,6 @@
 #pragma once
-// What an append log has durably, read from the bytes of its file by the format alone
-// (core/chunk/README.md), with none of the code that servers read logs with. Pure.
+// Parses the durable contents of an append log from its file, by the documented format
+// (core/chunk/README.md). Shares no code with the servers' reader. Pure.
 
 #include <cstdint>
 #include <string>
@@ -12,11 +12,11 @@ namespace dogfs::sim {
 
 struct DurableLog {
   Epoch sealed;
-  std::string bytes;  // of the block, that its good batches hold
-  uint64_t end = 0;   // of the file, where the good batches end
+  std::string bytes;  // the block's bytes that the valid batches hold
+  uint64_t end = 0;   // the file offset at which the valid batches end
 };
 
-// kCorrupt for a file without the header of that log.
+// Returns kCorrupt if the file lacks the header for `identity`.
 Result<DurableLog> read_log(const chunk::ShardIdentity& identity, ByteView file);
 
 }  // namespace dogfs::sim

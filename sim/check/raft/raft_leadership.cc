@@ -36,7 +36,7 @@ void RaftLeadership::note_vote(const Seen& seen) {
     votes_.try_emplace({seen.member, seen.state.term}, seen.state.voted_for);
 }
 
-// Counted here, not by the product's is_quorum: each half of a joint configuration by itself.
+// Counts the votes without the product's is_quorum, for each half of a joint configuration.
 void RaftLeadership::check_votes(const Seen& seen, const raft::Configuration& voters) {
   ++counts_.elections;
   for (const std::vector<raft::Member>* half : {&voters.voters, &voters.outgoing}) {
@@ -51,7 +51,7 @@ void RaftLeadership::check_votes(const Seen& seen, const raft::Configuration& vo
   }
 }
 
-// From the end of the durable log backwards, a term at a time, until nothing is new.
+// Walks the durable log backwards, one term at a time, until it reaches entries already recorded.
 void RaftLeadership::note_log(const Seen& seen, const raft::Log& log) {
   Held& held = held_[{seen.member, seen.state.term}];
   held.last = std::max(held.last, log.durable());

@@ -1,12 +1,12 @@
 #pragma once
-// RaftLeadership: what a leader believes of the others, against what the others did.
+// RaftLeadership: checks a leader's view of the other members against their real state.
 //
 //  votes        A quorum voted for it in the very term that it leads, durably.
 //  match_index  A follower held the leader's log durably up to its match index, in that term.
 //  lease        Nobody is elected to a later term while its lease runs (thesis 6.4.1).
 //
-// RaftSafety sees the damage when chance completes such a breach; this oracle sees the breach.
-// Pure; a step costs a look at each follower.
+// RaftSafety notices a broken rule only if it happens to cause damage; this oracle notices it at
+// once. Pure; a step costs one check for each follower.
 
 #include <cstdint>
 #include <map>
@@ -31,32 +31,32 @@ class RaftLeadership {
     raft::PersistNumber persist_issued;
     raft::PersistNumber persist_done;
     Instant now;  // true time, not the member's clock
-    // Of a leader with a lease: so long at least, it would answer reads if it heard nothing more.
+    // For a leader with a lease: the minimum time that it would serve reads without more replies.
     std::optional<Duration> lease_left;
   };
-  // A member as its server read it back from disk.
+  // Call when a server has loaded the member's state from disk.
   void started(const Seen& seen, const raft::Log& log);
-  // A member after a step.
+  // Call after each Raft step of a member.
   void stepped(const Seen& seen, const raft::Log& log);
-  // Behind stepped() of a leader, for each of its followers.
+  // Checks a leader's match index. Call for each follower, after the leader's stepped().
   void believes(const Seen& leader, const raft::Log& log, const raft::Member& follower,
                 LogIndex match);
 
   struct Counts {
     uint64_t elections = 0;
-    uint64_t matches = 0;  // each time that one rose
-    uint64_t leases = 0;   // that were compared with a later election
+    uint64_t matches = 0;  // increases of a match index
+    uint64_t leases = 0;   // leases that were compared with a later election
   };
   const Counts& counts() const { return counts_; }
 
  private:
   using MemberInTerm = std::pair<raft::Member, Term>;
-  // All that a member held durably at some time of one term.
+  // The log entries that a member held durably at any time during one term.
   struct Held {
-    std::map<Term, LogIndex> last_of_term;  // of entries
+    std::map<Term, LogIndex> last_of_term;  // the last index of each term's entries
     LogIndex committed;
     LogIndex last;
-    LogIndex judged;  // the match index that the term's leader has for it
+    LogIndex judged;  // the match index that the term's leader has for this member
   };
   struct PendingVote {
     raft::HardState state;
@@ -79,10 +79,10 @@ class RaftLeadership {
   void check_lease(const raft::Member& holder, const Lease& lease);
 
   Violations& violations_;
-  std::map<MemberInTerm, raft::Member> votes_;  // durable ones
+  std::map<MemberInTerm, raft::Member> votes_;  // only the votes that are durable
   std::map<raft::Member, PendingVote> pending_;
   std::map<MemberInTerm, Held> held_;
-  std::map<raft::Member, Lease> leases_;  // the newest of each
+  std::map<raft::Member, Lease> leases_;  // each member's newest lease
   std::map<Term, Election> elections_;
   Counts counts_;
 };

@@ -23,7 +23,7 @@ void check_open_read(const OpenRead& read, const Result<Buffer>& got, Violations
   }
   const Error& error = got.error();
   const bool lost = error.is(Code::kCorrupt);
-  // Checksums find the damage of disks first, so a bad frame was written or cut so.
+  // Checksums catch disk damage first, so a bad frame was written or truncated wrongly.
   if (error.message.contains("encrypted frame"))
     report(Oracle::kWrongBytes, fmt::format("met a bad frame: {}", error));
   else if (!lost && !error.is(Code::kUnavailable) && !error.is(Code::kUnknown))

@@ -6,7 +6,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A holder renews every ten seconds. It has had three attempts, and one of them without faults.
+// A holder renews its pin every ten seconds. These times allow three attempts, one without faults.
 constexpr Duration kLongPin = 40s;
 constexpr Duration kCalmBeforeRelease = 15s;
 

@@ -1,7 +1,7 @@
 #pragma once
 // The oracle of pins. A file that was opened with a pin stays readable after it is replaced or
-// removed, however long ago, until the log ends the pin for its holder's silence. A holder that
-// can reach the cluster renews its pin. Pure; judges a whole run.
+// removed, however long ago, until the pin expires because its holder is unresponsive. A holder
+// that can reach the cluster renews its pin. Pure; checks a whole run.
 
 #include <cstdint>
 #include <functional>
@@ -15,7 +15,7 @@
 
 namespace dogfs::sim {
 
-// A read of a pinned file that nobody has cut, which called the file gone or its bytes lost.
+// A read that reported a pinned file as removed or lost, although nobody had truncated it.
 struct PinnedFailure {
   InodeId file;
   std::string path;
@@ -29,8 +29,8 @@ struct PinnedRun {
   Instant faults_until;
 };
 
-// kDurability for a failure before any pin of its file had expired. kExpiry for a pin that its
-// holder kept for long and never renewed. Returns how many pins were kept for so long.
+// Reports kDurability for a failure before any pin of its file had expired, and kExpiry for a pin
+// that its holder kept for long and never renewed. Returns how many pins were kept for so long.
 uint64_t check_pins(const PinnedRun& run, const std::vector<CommittedCommand>& commands,
                     Violations& violations);
 

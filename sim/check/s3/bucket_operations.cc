@@ -51,7 +51,7 @@ void Evaluation::configure() {
     case Verb::kSetPolicy:
       after_.policy = request_.policy;
       after_.policy_serial = moment_.serial;
-      // No policy locks the owner out of the policy.
+      // No bucket policy can stop the owner from changing that policy.
       if (request_.who == before_.owner) return;
       return need(request_.policy.empty() ? "s3:DeleteBucketPolicy" : "s3:PutBucketPolicy");
     case Verb::kSetBucketAcl:
@@ -80,7 +80,7 @@ void Evaluation::list() {
   pages_ = list_pages(before_, request_);
 }
 
-// Of the root key, or of a user without a right to list the buckets of others.
+// Models ListBuckets for the root key, or for a user who may not list other users' buckets.
 void Evaluation::list_buckets() {
   if (before_.exists && (request_.who == Who::kRoot || request_.who == before_.owner))
     answer_.items.emplace_back();

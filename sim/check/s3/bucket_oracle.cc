@@ -15,7 +15,7 @@
 namespace dogfs::sim::model {
 namespace {
 
-// An order that has placed so many more answered requests is worth one more guess.
+// In the search's priority, one guess costs as much as placing this many answered requests gains.
 constexpr int64_t kGuessCost = 6;
 
 class OrderSearch {
@@ -48,22 +48,22 @@ class OrderSearch {
   }
 
  private:
-  // An order so far.
+  // A search node: the requests that are ordered so far, and the resulting state.
   struct Node {
     BucketState state;
     std::vector<bool> placed;
     size_t answers = 0;  // answered requests that are placed
     int64_t cost = 0;
     uint64_t expirations = 0;
-    Instant latest_call;        // of the answered requests that are placed
-    Instant deadline = kNever;  // the first answer that is not placed
+    Instant latest_call;        // the latest start among the placed, answered requests
+    Instant deadline = kNever;  // the time of the earliest answer not yet placed
     std::vector<Expiration> due;
   };
   struct Move {
     int64_t score;
     size_t node;
-    size_t turn;   // among the moves of its node
-    size_t which;  // an exchange; beyond the history an index of Node::due
+    size_t turn;   // the move's rank among the moves of its node
+    size_t which;  // indexes the history or, beyond its end, Node::due
     bool joins;
     bool unretained;  // see may_miss_retention()
     bool operator<(const Move& other) const {
@@ -81,14 +81,14 @@ class OrderSearch {
     if (answer.status != Status::kDone) return;
     for (const Item& item : answer.items) shown_by_[{item.key, item.id}].push_back(i);
     if (!request.source_id.empty()) shown_by_[{request.source, request.source_id}].push_back(i);
-    // These succeed also when their version or upload is gone.
+    // A delete or a completion succeeds even if its version or upload is gone.
     const bool idempotent = request.verb == Verb::kDelete || request.verb == Verb::kComplete;
     if (!request.id.empty() && (!idempotent || answer.marker == true))
       shown_by_[{request.key, request.id}].push_back(i);
     if (is_read(request.verb) && answer.id) shown_by_[{request.key, *answer.id}].push_back(i);
   }
 
-  // Whether later answers would show that this did not happen. Null ids come again.
+  // Whether later answers would show that this expiration did not happen. Null ids get reused.
   static bool is_traceable(const Expiration& expiration) {
     return expiration.kind != Expiration::Kind::kCurrent && expiration.id != kNullId &&
            !is_placeholder(expiration.id);
@@ -120,7 +120,7 @@ class OrderSearch {
     return next;
   }
 
-  // False: the model does not give this answer here.
+  // Puts request `i` next in the order. Returns false if the model does not give its answer there.
   bool place(Node& node, size_t i, bool joins) {
     const Exchange& exchange = history_[i];
     Ruling ruling = ruling_on(node, i, joins);
@@ -212,8 +212,8 @@ class OrderSearch {
       return is_shown_later(node, expiration) ||
              std::ranges::none_of(next, [&](size_t i) { return concerns(node, expiration, i); });
     });
-    // What is due and never shown again has most likely gone, the oldest first. To pass it over
-    // costs, or else every subset of it would be tried at each dead end.
+    // An item that is due and never seen again has most likely expired, oldest first. Skipping it
+    // has a cost, or else every subset of such items would be tried at each dead end.
     std::ranges::reverse(node.due);
     const bool all_gone = history_[next.front()].request.overdue;
     const auto likely = [&](size_t i) { return all_gone || is_traceable(node.due[i]); };
@@ -250,7 +250,7 @@ class OrderSearch {
   std::deque<Node> nodes_;
   std::priority_queue<Move> moves_;
   std::set<std::pair<uint64_t, uint64_t>> seen_;
-  size_t furthest_ = 0;  // answers
+  size_t furthest_ = 0;  // the most answers that any order has explained
   size_t furthest_node_ = 0;
   BucketVerdict verdict_;
 };

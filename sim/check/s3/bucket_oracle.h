@@ -2,7 +2,7 @@
 // The oracle of objects: is there an order of the requests to one bucket, each taking effect
 // between its call and its answer, in which the model (ruling.h) gives every answer? A request of
 // unknown outcome may take effect at any time after its call, or never. The lifecycle may remove
-// what is due between any two requests. No log is asked. Pure.
+// expired objects between any two requests. The Raft log is not consulted. Pure.
 //
 // Unlike linearization_search.h it searches best first: an order that needs few requests of unknown
 // outcome is tried before others, so that these do not multiply every dead end.
@@ -19,8 +19,8 @@ namespace dogfs::sim::model {
 struct BucketVerdict {
   Verdict verdict = Verdict::kUndecided;
   uint64_t steps = 0;
-  uint64_t expirations = 0;  // in the order that was found
-  // Unless linearizable: the exchange that nothing explains, and the answers of the model there.
+  uint64_t expirations = 0;  // lifecycle expirations in the order that was found
+  // If not linearizable: the index of the unexplained request, and the model's answers to it.
   size_t stuck = 0;
   std::string expected = {};
 };
@@ -28,7 +28,7 @@ struct BucketVerdict {
 inline constexpr uint64_t kBucketStepsMax = 50'000;
 
 // A request that began before `upgraded` may have met a cluster version below 16. There a version
-// that appends begin gets no default retention.
+// created by appends gets no default retention.
 BucketVerdict judge_bucket(const Site& site, const BucketHistory& history,
                            uint64_t steps_max = kBucketStepsMax, Instant upgraded = {});
 

@@ -1,5 +1,5 @@
 #pragma once
-// BucketState: all that S3 knows of one bucket name. A plain value.
+// BucketState: the S3 model's whole state for one bucket name. A plain value.
 //
 // The store chooses version ids, upload ids and the ETags of files that native commands wrote.
 // Until an answer tells such a name, a placeholder stands for it; learn() then replaces the
@@ -28,45 +28,45 @@ bool has_item(const Range& range, const Value& value) {
 
 // A version of an object, or a delete marker. Its times are the earliest that they can be.
 struct Version {
-  uint64_t serial = 0;  // of the request that made it
+  uint64_t serial = 0;  // the serial number of the request that created the version
   std::string id = {};
   bool marker = false;
   Pieces bytes = {};
   std::string etag = {};
   bool etag_is_digest = false;
-  std::string wrong_etag = {};        // of the bytes before a change in place
-  std::string etag_when_opened = {};  // for appends
-  std::string upload = {};            // that it was completed from
+  std::string wrong_etag = {};        // the stale ETag from before an in-place change
+  std::string etag_when_opened = {};  // the ETag when the file was opened for appends
+  std::string upload = {};            // the multipart upload that created the version
   std::string tag = {};
   Who owner = Who::kRoot;
   Acl acl = Acl::kPrivate;
   Retention retention = {};
   bool legal_hold = false;
   Sses sses = only(Sse::kNone);
-  std::vector<uint64_t> writers = {};  // that opened it for appends
+  std::vector<uint64_t> writers = {};  // the writers that opened the version for appends
   Instant made{};
   Instant noncurrent_since{};
-  bool unfinished = false;  // appends began it under a default retention
+  bool unfinished = false;  // created by appends, and awaits its default retention
 };
 
 struct Part {
   Pieces bytes;
-  std::string etag;  // the digest
+  std::string etag;  // the digest of the part's bytes
   Sses sses = only(Sse::kNone);
 };
 
 struct Upload {
   std::string id;
-  Version object;  // its tag, owner, ACL and lock, and when the upload began
+  Version object;  // the future object's tag, owner, ACL and lock, and the upload's start time
   std::map<uint32_t, Part> parts = {};
-  Sse sse = Sse::kNone;  // of all its parts; kNone: each gets what the bucket says then
+  Sse sse = Sse::kNone;  // for all parts; kNone: each part gets the bucket's current default
   bool checksum = false;
 };
 
 struct KeyState {
   std::vector<Version> versions;  // the latest first
   std::vector<Upload> uploads;    // the oldest first
-  // Of all versions and uploads that ever were, the oldest first: a page may begin behind any.
+  // The ids of all versions and uploads ever, oldest first: a listing may resume after any id.
   std::vector<std::string> ids;
 };
 
@@ -80,7 +80,7 @@ struct BucketState {
   bool exists = false;
   Who owner = Who::kRoot;
   Acl acl = Acl::kPrivate;
-  bool owner_enforced = false;  // ACLs do not count, and all objects are the owner's
+  bool owner_enforced = false;  // ACLs are ignored, and the bucket's owner owns all objects
   bool blocks_public_acls = false;
   Versioning versioning = Versioning::kNever;
   bool object_lock = false;
@@ -94,11 +94,11 @@ struct BucketState {
   std::map<std::string, uint64_t> quotas;  // bytes, by the prefix of a directory; "" for the bucket
   std::map<std::string, KeyState> keys;
   std::vector<Trashed> trash;  // by key, then the oldest first; it outlasts the bucket
-  // These outlast it, too.
-  Sses former_sses;                          // all defaults so far
-  std::map<uint64_t, Version> sources_read;  // by copies that are under way
+  // The following members also survive the deletion of the bucket.
+  Sses former_sses;                          // every default encryption that the bucket has had
+  std::map<uint64_t, Version> sources_read;  // the sources that in-flight copies have read
 
-  // The version with this id; for "" the latest. Either may be a delete marker. Null: none.
+  // Returns the version or delete marker with this id (the latest for ""), or null.
   const Version* find(const std::string& key, std::string_view id = {}) const;
   // The latest version, unless that is a delete marker.
   const Version* live(const std::string& key) const;
@@ -108,7 +108,7 @@ struct BucketState {
 
   // Makes `version` the latest, with the id that the state of versioning gives it.
   const Version& add(const std::string& key, Version version, Instant now);
-  // With the default retention that an unfinished version awaits.
+  // Returns `version` with the default retention applied, if it was unfinished.
   Version finished(Version version) const;
   void erase(const std::string& key, std::string_view id);
   void erase_upload(const std::string& key, std::string_view id);
@@ -116,7 +116,7 @@ struct BucketState {
   // with a slash stands for a directory, and is left out of the trash.
   void discard(const std::string& key, bool to_trash);
 
-  // False: the name cannot be right, for it is empty or is another's.
+  // Replaces the placeholder with `name`. Returns false if `name` is empty or already in use.
   bool learn(const std::string& placeholder, const std::string& name);
   uint64_t digest() const;
 };

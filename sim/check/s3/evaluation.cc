@@ -16,7 +16,7 @@ std::string action_on_version(std::string_view action) {
   return text.insert(text.find(kObject) + kObject.size(), "Version");
 }
 
-// HEAD, REST and native commands have fewer codes than other requests.
+// HEAD, REST and native commands have fewer error codes than other requests.
 Status as_told_to(const Request& request, Status status) {
   const bool missing = status == Status::kNoSuchBucket || status == Status::kNoSuchVersion;
   if (request.verb == Verb::kHead && missing) return Status::kNoSuchKey;
@@ -34,7 +34,7 @@ Ruling Evaluation::rule() && {
     dispatch();
   else
     refuse_if(verb != Verb::kRemoveTree, Status::kNoSuchBucket);
-  // These need no look at the bucket.
+  // These refusals do not depend on the bucket's state.
   refuse_if(verb == Verb::kUnsupported, Status::kNotImplemented);
   refuse_if(request_.bad_digest, Status::kBadDigest);
   may_refuse_if(request_.may_lack_path, Status::kPathRefused);
@@ -118,11 +118,11 @@ Right Evaluation::right(std::string_view action, const std::string& key,
                         const Version* object) const {
   Question question{.who = request_.who, .action = action, .key = key, .object = object};
   if (request_.tag) question.request_tag = *request_.tag;
-  // A copy is judged with the tag that it takes over.
+  // A copy is authorized with the tag that it inherits from its source.
   const Version* source = source_read_ahead();
   if (source == nullptr) source = before_.find(request_.source, request_.source_id);
   if (!request_.tag && source != nullptr) question.request_tag = source->tag;
-  // The steps of a multipart upload are judged with the tag that it was begun with, and after
+  // The steps of a multipart upload are authorized with the tag that it was begun with, and after
   // its completion with the tag of its object.
   const bool is_step = request_.verb == Verb::kPutPart || request_.verb == Verb::kComplete;
   const Version* current = before_.live(key);
@@ -148,7 +148,7 @@ void Evaluation::need(std::string_view action, const Version* object) {
   need(right(action, request_.key, object));
 }
 
-// The version that a request reads or labels. Null: there is none, which is a refusal.
+// Returns the version that a request reads or labels. If none exists, refuses and returns null.
 const Version* Evaluation::open(const std::string& key, const std::string& id,
                                 std::string_view action) {
   const Version* version = before_.find(key, id);
@@ -159,7 +159,7 @@ const Version* Evaluation::open(const std::string& key, const std::string& id,
     need(allowed);
     return version;
   }
-  // That an object is missing is told to a caller who may list the bucket.
+  // Only a caller who may list the bucket learns that an object is missing.
   const Question listing{.who = request_.who, .action = "s3:ListBucket", .list_prefix = key};
   const bool lists = right_to(site_, before_, listing) == Right::kYes;
   refuse_if(!lists || allowed != Right::kYes, Status::kDenied);
@@ -174,7 +174,7 @@ const Version* Evaluation::open(const std::string& key, const std::string& id,
   return nullptr;
 }
 
-// An ETag that no answer has told yet may be any.
+// An ETag that no answer has revealed yet may have any value.
 void Evaluation::check_etag(const Version& object, const std::string& etag, bool must_match,
                             Status status) {
   if (etag.empty()) return;
@@ -208,7 +208,7 @@ void Evaluation::check_acl_allowed() {
   refuse_if(before_.blocks_public_acls && request_.acl != Acl::kPrivate, Status::kDenied);
 }
 
-// After the change. A store may refuse before it knows what the request frees.
+// Call after applying the change. A store may refuse before it knows what the request frees.
 void Evaluation::check_quotas(uint64_t added) {
   for (const auto& [prefix, quota] : before_.quotas) {
     if (!request_.key.starts_with(prefix)) continue;

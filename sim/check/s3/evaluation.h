@@ -1,5 +1,5 @@
 #pragma once
-// Evaluation: one request against one state of a bucket, on the way to its Ruling. Each operation
+// Evaluation: computes the Ruling for one request against one state of a bucket. Each operation
 // notes every refusal that applies, and makes its change in a copy of the state; the change counts
 // only if no refusal is certain. Made for one rule(); the arguments outlive it.
 
@@ -34,7 +34,7 @@ class Evaluation {
   void check_quotas(uint64_t added);
   bool is_s3() const { return request_.via == Interface::kS3; }
 
-  // bucket_operations.cc
+  // Defined in bucket_operations.cc.
   void create_bucket();
   void delete_bucket();
   void configure();
@@ -42,7 +42,7 @@ class Evaluation {
   void list_trash();
   void list_buckets();
 
-  // object_operations.cc
+  // Defined in object_operations.cc.
   Version blank_object() const;
   Right right_to_new(std::string_view action) const;
   Version requested_object();
@@ -55,7 +55,7 @@ class Evaluation {
   void label();
   void set_retention(Version& version);
 
-  // encryption_operations.cc
+  // Defined in encryption_operations.cc.
   void configure_encryption();
   Sses new_encryption(Sse asked);
   Sses kept_encryption(const Version& source);
@@ -63,13 +63,13 @@ class Evaluation {
   void hide_digest(Version& object) const;
   void read_ahead_of_copy();
 
-  // upload_operations.cc
+  // Defined in upload_operations.cc.
   void begin_upload();
   void use_upload();
   void put_part(const Upload& upload);
   void complete(const Upload& upload);
 
-  // file_operations.cc
+  // Defined in file_operations.cc.
   void make_directory();
   void rewrite();
   void append();
@@ -82,7 +82,7 @@ class Evaluation {
   const Moment moment_;
   BucketState after_;
   Answer answer_{.status = Status::kDone};
-  std::vector<Answer> pages_;  // instead, of a listing
+  std::vector<Answer> pages_;  // a listing's valid answers, used instead of `answer_`
   Pieces bytes_;
   std::set<Status> certain_, possible_;
 };

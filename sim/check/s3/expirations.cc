@@ -11,7 +11,7 @@ Instant days_after(const Site& site, Instant when, uint32_t days) {
   return when - site.clocks_behind + days * site.day - std::chrono::seconds(1);
 }
 
-// kNever: the rule spares the version.
+// Returns when the rule expires the version, or kNever if it does not.
 Instant due_by(const Site& site, const Rule& rule, const std::vector<Version>& versions,
                size_t place) {
   const Version& version = versions[place];

@@ -1,6 +1,6 @@
 #pragma once
-// What the lifecycle of a bucket may do, after the user guide of Amazon S3, "Lifecycle
-// configuration elements". Pure.
+// The expirations that a bucket's lifecycle may perform, according to the user guide of Amazon S3,
+// "Lifecycle configuration elements". Pure.
 
 #include <string>
 #include <vector>
@@ -11,17 +11,17 @@ namespace dogfs::sim::model {
 
 struct Expiration {
   enum class Kind : uint8_t {
-    kCurrent,  // as a delete without a version id
-    kVersion,  // a noncurrent version, or a delete marker with nothing behind it
+    kCurrent,  // acts like a delete without a version id
+    kVersion,  // a noncurrent version, or a delete marker with no older version
     kUpload,
   };
   Kind kind = Kind::kCurrent;
   std::string key;
   std::string id;
-  Instant due{};  // the earliest that it can be
+  Instant due{};  // the earliest time at which the expiration may happen
 };
 
-// All that is due at `now`. A retention that ends by `locks_at` spares nothing.
+// Returns the expirations due at `now`. A retention that ends by `locks_at` protects nothing.
 std::vector<Expiration> expirations(const Site& site, const BucketState& bucket, Instant now,
                                     Instant locks_at);
 void expire(const Site& site, const Expiration& expiration, BucketState& bucket);

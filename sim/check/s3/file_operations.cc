@@ -31,7 +31,7 @@ void Evaluation::rewrite() {
     if (*request_.length >= object.bytes.length()) return;
     object.bytes.cut(*request_.length);
   }
-  after_.keys[request_.key].versions.front().writers.clear();  // they follow the file
+  after_.keys[request_.key].versions.front().writers.clear();  // appenders follow the file
   if (verb == Verb::kOpenAppend) object.writers.push_back(request_.content_number);
   if (verb == Verb::kConcatenate) {
     object.bytes.append(source->bytes);
@@ -88,7 +88,7 @@ void Evaluation::restore() {
                  .action = "s3:PutObject",
                  .key = request_.key,
                  .request_tag = object.tag}));
-  // A user may be unable to read the entry, and does not see those of an earlier bucket.
+  // A user may be unable to read the trash entry, and does not see those of an earlier bucket.
   may_refuse_if(request_.who != Who::kRoot, Status::kDenied);
   may_refuse_if(request_.who != Who::kRoot, Status::kNoSuchKey);
   object.serial = moment_.serial;

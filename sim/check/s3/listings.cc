@@ -24,8 +24,8 @@ std::vector<Item> items_of(const std::string& key, const KeyState& state, Verb v
   return items;
 }
 
-// So many items of the key `after` were on earlier pages. Versions are listed from the latest on,
-// uploads from the oldest on.
+// Returns how many items of the key `after` were on earlier pages. Versions are listed from the
+// latest on, uploads from the oldest on.
 size_t seen_of_key(const KeyState& state, const Request& request) {
   const std::vector<Item> items = items_of(request.after, state, request.verb);
   const auto marker = std::ranges::find(state.ids, request.id);
@@ -38,7 +38,7 @@ size_t seen_of_key(const KeyState& state, const Request& request) {
   }));
 }
 
-// Empty: the key is listed itself.
+// Returns the common prefix that hides the key, or "" if the key itself is listed.
 std::string common_prefix(const std::string& key, const Request& request) {
   if (request.delimiter.empty()) return {};
   const size_t at = key.find(request.delimiter, request.prefix.size());

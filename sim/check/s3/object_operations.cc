@@ -26,7 +26,7 @@ Right Evaluation::right_to_new(std::string_view action) const {
                    .of_new_object = true});
 }
 
-// With the tag, the ACL and the lock that the request asks for. Each needs a right of its own.
+// Builds the object with the requested tag, ACL and lock. Each needs its own permission.
 Version Evaluation::requested_object() {
   Version object = blank_object();
   object.tag = request_.tag.value_or("");
@@ -92,7 +92,7 @@ void Evaluation::get() {
   answer_.legal_hold = object->legal_hold;
   // A long pause of its appends may have finished the version.
   if (object->unfinished && moment_.latest - object->made >= 10min) return;
-  // A retention that has ended may be told or not.
+  // The answer may or may not report an expired retention.
   if (object->retention.mode == LockMode::kNone || object->retention.until > moment_.latest)
     answer_.retention = object->retention;
 }

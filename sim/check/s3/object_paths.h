@@ -1,15 +1,14 @@
 #pragma once
-// The part of the tree that belongs to the clients of objects, to those of open files and to
-// mounts. Their oracles are bucket_oracle.h, ../reads/open_reads.h and ../posix; the oracles of
-// files leave it out.
+// The part of the namespace that the object, open-file and mount workloads use. Their oracles are
+// bucket_oracle.h, ../reads/open_reads.h and ../posix; the oracles of files leave it out.
 
 #include <string_view>
 
 namespace dogfs::sim::model {
 
-// Three digits follow.
+// The prefix of the object workload's bucket names. Three digits follow it.
 inline constexpr std::string_view kBucketStem = "objects-";
-// The buckets that ../groups/bucket_timeline.h judges.
+// The name prefix of the buckets that ../groups/bucket_timeline.h checks.
 inline constexpr std::string_view kShapedStem = "shaped-";
 inline constexpr std::string_view kMountedStem = "mounted-";
 inline constexpr std::string_view kOpenedDirectory = "/opened";
@@ -26,7 +25,7 @@ inline bool is_object_path(std::string_view path) {
   if (path.starts_with(kShapedStem) || path.starts_with(kMountedStem)) return true;
   if (path.starts_with("mixed-") || path.starts_with(".mixed-")) return true;  // ../mixed
   if (path.starts_with("converted-")) return true;
-  if (path.starts_with("aged-")) return true;  // sim/run/workloads/aging
+  if (path.starts_with("aged-")) return true;  // see sim/run/workloads/aging
   return path.starts_with(kBucketStem) || path.starts_with(".users") || path.starts_with(".trash");
 }
 

@@ -8,7 +8,7 @@
 namespace dogfs::sim::model {
 namespace {
 
-// Words with values; a value that is empty or false is left out.
+// Builds a line of names and values, omitting values that are empty or false.
 class Line {
  public:
   explicit Line(std::string start) : text_(std::move(start)) {}

@@ -1,6 +1,6 @@
 #pragma once
 // A request to one bucket and its answer, whichever interface carried them, and the history of such
-// exchanges. Plain values. A field that an act does not use keeps its default.
+// exchanges. Plain values. A field that an operation does not use keeps its default.
 
 #include <cstdint>
 #include <optional>
@@ -31,7 +31,7 @@ enum class Verb : uint8_t {
   kListUploads,
   kListParts,
   kListTrash,
-  kListBuckets,  // has an item if the bucket is among them
+  kListBuckets,  // the answer has one item if this bucket is listed
   kUnsupported,  // an operation that the gateway does not know
   // Changes of the bucket.
   kCreateBucket,
@@ -63,8 +63,8 @@ enum class Verb : uint8_t {
   kTruncate,
   kConcatenate,
   kOpenAppend,
-  kAppend,      // to the file that kOpenAppend with the same content_number opened
-  kRemoveTree,  // the share of one key in the removal of a directory
+  kAppend,      // appends to the file that kOpenAppend with the same content_number opened
+  kRemoveTree,  // the effect of a directory's removal on one key
   kMoveTree,    // from the prefix `source` to the prefix `key`, which was never used
   kRestore,
 };
@@ -74,7 +74,7 @@ struct NamedPart {
   uint32_t number = 0;
   std::string etag;
   std::string crc32 = {};
-  std::string keyed_etag = {};  // that the store gave a part with a customer's key
+  std::string keyed_etag = {};  // the store's ETag for a part that is encrypted with SSE-C
 };
 
 struct Request {
@@ -82,19 +82,19 @@ struct Request {
   Interface via = Interface::kS3;
   Who who = Who::kRoot;
   std::string key = {};
-  std::string id = {};  // of a version, an upload or an entry of the trash
+  std::string id = {};  // identifies a version, an upload or a trash entry
   std::string source = {};
   std::string source_id = {};
-  // A directory of the path may be missing or in the way, which the model does not know.
+  // A directory of the path may be missing or conflict with a name. The model tracks neither.
   bool may_lack_path = false;
 
   // The bytes are make_bytes(content.length, content_number).
   Content content = {};
   uint64_t content_number = 0;
-  std::string etag = {};  // that S3 defines for these bytes or parts
-  bool checksum = false;  // with a CRC32
+  std::string etag = {};  // the ETag that S3 defines for these bytes or parts
+  bool checksum = false;  // the request carries a CRC32
   bool bad_digest = false;
-  std::optional<uint64_t> length = {};  // of a range from 0, a truncated file or a quota
+  std::optional<uint64_t> length = {};  // the size of a range from 0, a truncated file or a quota
   uint32_t part = 0;
   std::vector<NamedPart> parts = {};
 
@@ -105,24 +105,26 @@ struct Request {
   Acl acl = Acl::kPrivate;
   Retention retention = {};
   bool legal_hold = false;
-  bool bypass = false;  // of a governance retention
+  bool bypass = false;  // bypasses a governance retention
 
-  Sse sse = Sse::kNone;  // that is asked for, or the customer's key that is offered
+  Sse sse = Sse::kNone;  // the requested encryption, or the offered SSE-C key
   Sse source_sse = Sse::kNone;
 
   bool object_lock = false;
-  bool enables = false;  // BucketOwnerEnforced; BlockPublicAcls and IgnorePublicAcls; no SSE-C
+  // Turns on the request's setting: BucketOwnerEnforced; BlockPublicAcls and IgnorePublicAcls; or
+  // the block of SSE-C.
+  bool enables = false;
   Versioning versioning = Versioning::kNever;
   Policy policy = {};
   Lifecycle lifecycle = {};
 
-  // Of listings, where `id` belongs to `after`. A quota is of the directory `prefix`.
+  // Listing parameters; a page resumes after `after` and `id`. A quota applies to `prefix`.
   std::string prefix = {};
   std::string delimiter = {};
   std::string after = {};
   std::string token = {};  // a continuation token that stands for `after`
   uint32_t limit = 1000;
-  bool overdue = false;  // the lifecycle has had ample time for all that it can ever remove
+  bool overdue = false;  // the lifecycle has had ample time for every possible expiration
 };
 
 enum class Status : uint8_t {
@@ -133,7 +135,7 @@ enum class Status : uint8_t {
   kNoSuchKey,
   kNoSuchVersion,
   kNoSuchUpload,
-  kDeleteMarker,  // MethodNotAllowed
+  kDeleteMarker,  // MethodNotAllowed: the version is a delete marker
   kConditionFailed,
   kNotModified,
   kBucketExists,
@@ -146,8 +148,8 @@ enum class Status : uint8_t {
   kBadDigest,
   kQuotaExceeded,
   kNotImplemented,
-  kPathRefused,  // of REST and native commands: a name is missing, or in the way
-  kOther,        // never right
+  kPathRefused,  // REST and native commands only: a name is missing, or conflicts
+  kOther,        // any other error; the model never accepts it
 };
 
 // A line of a listing: a version, an upload, a part, or a file in the trash.
@@ -160,7 +162,7 @@ struct Item {
   bool latest = false;
 };
 
-// A field is absent if the interface does not tell it.
+// The reply to a request. A field is absent if the interface does not report it.
 struct Answer {
   Status status = Status::kUnknown;
   std::optional<std::string> id = {};
@@ -172,20 +174,20 @@ struct Answer {
   std::optional<Retention> retention = {};
   std::optional<bool> legal_hold = {};
   std::optional<Versioning> versioning = {};
-  Sses sses = {};  // none: not told; an answer of the model may have several
+  Sses sses = {};  // the encryption, if reported; the model may allow several kinds
   std::vector<Item> items = {};
   std::vector<std::string> prefixes = {};
   bool more = false;
-  std::string token = {};  // for the next page; not judged
-  std::string text = {};   // of a refusal; not judged
+  std::string token = {};  // the continuation token; not checked
+  std::string text = {};   // the error message; not checked
 };
 
 struct Exchange {
   Request request;
   Answer answer = {};
   Instant began{};
-  Instant ended = kNever;  // also an open request takes no effect after this
-  uint32_t client = 0;     // its number among the clients of objects; 0: the checker
+  Instant ended = kNever;  // even a request of unknown outcome has no effect after this
+  uint32_t client = 0;     // the object client's number; 0 for the checker
   bool open() const { return answer.status == Status::kUnknown; }
 };
 using BucketHistory = std::vector<Exchange>;
@@ -193,7 +195,7 @@ using BucketHistory = std::vector<Exchange>;
 std::string_view name_of(Who who);
 std::string_view name_of(Verb verb);
 std::string_view name_of(Status status);
-// One line each.
+// Each overload returns one line of text for reports.
 std::string describe(const Request& request);
 std::string describe(const Answer& answer);
 std::string describe(const Exchange& exchange);

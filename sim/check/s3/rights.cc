@@ -11,7 +11,7 @@ bool is_one_of(std::string_view action, std::initializer_list<std::string_view> 
   return has_item(actions, action);
 }
 
-// Absent: the request does not have this condition key.
+// Returns the value of the condition key, or nothing if the request lacks that key.
 std::optional<std::string_view> fact(ConditionKey key, const Question& question) {
   const auto unless_empty = [](std::string_view text) {
     return text.empty() ? std::nullopt : std::optional(text);
@@ -46,7 +46,7 @@ bool lets_read(Acl acl, Who who) {
 
 Right right_if(bool allowed) { return allowed ? Right::kYes : Right::kNo; }
 
-// When no policy speaks.
+// Decides by ownership and ACLs when no policy statement applies.
 Right by_ownership(const BucketState& bucket, const Question& question) {
   const std::string_view action = question.action;
   const bool owns_bucket = question.who == bucket.owner;

@@ -1,7 +1,7 @@
 #pragma once
-// Who may do what, after the user guide of Amazon S3, "How Amazon S3 authorizes a request" and
-// "Mapping of ACL permissions and access policy permissions". As the manual of DogFS says, the root
-// key may do everything, and a policy's Allow holds whoever owns the object. Pure.
+// The model of authorization, according to the user guide of Amazon S3, "How Amazon S3 authorizes a
+// request" and "Mapping of ACL permissions and access policy permissions". As the manual of DogFS
+// says, the root key may do everything, and a policy's Allow holds whoever owns the object. Pure.
 
 #include <string_view>
 
@@ -18,9 +18,9 @@ enum class Right : uint8_t {
 struct Question {
   Who who = Who::kRoot;
   std::string_view action;
-  std::string_view key = {};          // empty: about the bucket
-  const Version* object = nullptr;    // that is there, or that an upload is to make
-  std::string_view request_tag = {};  // empty: none
+  std::string_view key = {};          // empty if the action is on the bucket itself
+  const Version* object = nullptr;    // the existing object, or an upload's future object
+  std::string_view request_tag = {};  // empty if the request has no tag
   std::optional<std::string_view> list_prefix = {};
   bool of_new_object = false;
 };

@@ -1,8 +1,9 @@
 #pragma once
-// The model of S3: what one request does to one bucket, after Amazon's API reference and user
-// guide. REST and native commands count as the S3 requests that the manual of DogFS names. Pure.
+// The model of S3: the effect of one request on one bucket, according to Amazon's API reference and
+// user guide. REST and native commands count as the S3 requests that the manual of DogFS names.
+// Pure.
 //
-// S3 does not say which error wins when several apply, so a ruling has all of them.
+// S3 does not say which error wins when several apply, so the model accepts all of them.
 
 #include <optional>
 #include <set>
@@ -12,31 +13,31 @@
 namespace dogfs::sim::model {
 
 struct Moment {
-  uint64_t serial = 0;  // no two requests have the same
-  Instant earliest{};   // at which the request takes effect
+  uint64_t serial = 0;  // unique for each request
+  Instant earliest{};   // the earliest time at which the request can take effect
   Instant latest{};
-  // Of kOpenAppend: another writer still has the version open, and this one joins it.
-  // Of kCopy: it only reads its source now, and takes effect later.
+  // For kOpenAppend: the request joins another writer that still has the version open. For kCopy:
+  // the request only reads its source now, and takes effect later.
   bool joins = false;
 };
 
 struct Ruling {
-  std::set<Status> refusals;  // the answers other than kDone that are right
+  std::set<Status> refusals;  // the error statuses that are valid answers
   bool may_succeed = true;
-  // If it succeeds:
+  // The following members apply if the request succeeds.
   BucketState after;
-  std::vector<Answer> answers;  // any of them; with placeholders
-  Pieces bytes;                 // that a get gives
+  std::vector<Answer> answers;  // the valid answers, which may contain placeholders
+  Pieces bytes;                 // the bytes that a get returns
 };
 
 Ruling rule_on(const Site& site, const BucketState& bucket, const Request& request,
                const Moment& moment);
 
-// The state after a request that succeeded with this answer, with the names that the answer tells.
-// Absent: the answer is wrong.
+// Returns the state after a request succeeded with `seen`, with the placeholders that `seen`
+// resolves replaced. Returns nothing if the answer is wrong.
 std::optional<BucketState> state_after(const Ruling& ruling, const Answer& seen);
 
-// The answers that are right, for a person.
+// Describes the valid answers, for a report.
 std::string describe(const Ruling& ruling);
 
 }  // namespace dogfs::sim::model

@@ -26,11 +26,11 @@ enum class Sse : uint8_t { kNone, kS3, kKms, kCustomerA, kCustomerB };
 inline constexpr std::string_view kKmsKeyName = "objects";
 constexpr bool is_customer(Sse sse) { return sse >= Sse::kCustomerA; }
 
-// The kinds that an object may have. A customer's key is always alone in it.
+// The set of encryption kinds that an object may have. An SSE-C key is always the only member.
 using Sses = std::bitset<std::to_underlying(Sse::kCustomerB) + 1>;
 constexpr Sses only(Sse sse) { return {1U << std::to_underlying(sse)}; }
 inline bool has(Sses kinds, Sse sse) { return kinds[std::to_underlying(sse)]; }
-// kNone: it has no customer's key.
+// Returns the SSE-C key in `kinds`, or kNone.
 inline Sse customer_key_of(Sses kinds) {
   if (has(kinds, Sse::kCustomerA)) return Sse::kCustomerA;
   return has(kinds, Sse::kCustomerB) ? Sse::kCustomerB : Sse::kNone;
@@ -60,7 +60,7 @@ enum class ConditionKey : uint8_t {
 // A statement of an access policy. Its resources are the bucket, and the keys with the prefix.
 struct Statement {
   bool deny = false;
-  std::optional<Who> principal = {};  // absent: everybody, or in a user's policy that user
+  std::optional<Who> principal = {};  // if absent: everybody, or the user who has this policy
   std::vector<std::string> actions;   // a star at the end stands for any text
   std::string prefix = {};
   ConditionKey condition = ConditionKey::kNone;
@@ -83,10 +83,10 @@ using Lifecycle = std::vector<Rule>;
 
 // The facts that hold for all buckets of a run.
 struct Site {
-  std::vector<Policy> user_policies = std::vector<Policy>(kCallers);  // by Who
+  std::vector<Policy> user_policies = std::vector<Policy>(kCallers);  // indexed by Who
   bool trash = false;
-  Duration day = std::chrono::hours(24);  // of lifecycles
-  Duration clocks_behind{};               // a leader may date a version so much too early
+  Duration day = std::chrono::hours(24);  // the length of a day in lifecycle rules
+  Duration clocks_behind{};               // how much too early a leader may timestamp a version
 };
 
 }  // namespace dogfs::sim::model

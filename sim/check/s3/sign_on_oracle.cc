@@ -9,7 +9,7 @@ namespace {
 // Gateways cache keys and policies for a second, by clocks that drift.
 constexpr Duration kRemovalKnownWithin = 1200ms;
 
-// Why the request had to be refused; empty: it did not have to.
+// Returns why the request had to be refused, or "" if it did not.
 std::string_view ground_for_refusal(const SignOnHistory& history, const SignOnRequest& request) {
   constexpr auto kFlaws = std::to_array<std::string_view>(
       {"", "the token is for another audience", "the token is from another issuer",

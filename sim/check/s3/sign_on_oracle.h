@@ -1,6 +1,6 @@
 #pragma once
 // The oracle of single sign-on: nobody gets or uses temporary credentials without the right, and
-// nobody with the right is refused. It judges each request by itself. Pure.
+// nobody with the right is refused. It checks each request by itself. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -18,8 +18,8 @@ struct SignOnRequest {
   TokenFlaw flaw = TokenFlaw::kNone;
   bool leaver = false;         // the person's only group, or the parent key, is removed in the run
   bool beyond_policy = false;  // the session policy does not allow the request
-  std::optional<Instant> ends = {};  // of the credentials; absent: it asks for them
-  Instant key_ends = kNever;         // of the access key, if that signed the request itself
+  std::optional<Instant> ends = {};  // the credentials' expiry; absent when requesting them
+  Instant key_ends = kNever;         // the expiry of the access key, if it signed the request
   Instant began = {};
   Instant ended = {};
   bool admitted = false;
@@ -28,7 +28,7 @@ struct SignOnRequest {
 
 struct SignOnHistory {
   std::vector<SignOnRequest> requests;
-  Instant removal_began = kNever;  // of the leavers' group and key
+  Instant removal_began = kNever;  // when removal of the leaving users' group and key began
   Instant removal_done = kNever;
 };
 

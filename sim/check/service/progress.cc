@@ -17,8 +17,8 @@ std::string_view kind_of_clients(const Sample& sample) {
   return sample.kind.starts_with("append") ? "the appenders" : "the native clients";
 }
 
-// Nothing failed in the gap, and for most of it no change was in flight. A client that is stuck in
-// a read, such as the open before a write, is not idle either.
+// Whether nothing failed in the gap, and for most of it no change was in flight. A client that is
+// stuck in a read, such as the open before a write, is not idle either.
 bool clients_were_idle(std::span<const Sample> samples, TimeWindow gap) {
   const Duration half = (gap.until - gap.from) / 2;
   Duration busy{};

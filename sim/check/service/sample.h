@@ -1,6 +1,6 @@
 #pragma once
-// Sample: one operation as its client suffered it. Native clients, appenders and clients of objects
-// keep different histories; the measures of service take all of them in this form. Pure.
+// Sample: one operation as its client experienced it. Native clients, appenders and object clients
+// keep different histories; the service metrics take all of them in this form. Pure.
 
 #include <cstdint>
 #include <string>
@@ -16,11 +16,11 @@ class History;
 struct Sample {
   enum class End : uint8_t {
     kDone,
-    kAnswered,  // rightly, with "not found", "exists" and the like
-    // A put or get got such an answer. It moved no bytes, so it shows service only while its client
-    // is not being refused.
+    kAnswered,  // got a valid error such as "not found" or "exists"
+    // A put or get got a valid error such as "not found". It moved no bytes, so it counts as
+    // service only while its client is not being refused.
     kDeclined,
-    kRefused,  // the cluster could not do it
+    kRefused,  // the cluster could not perform the operation
     kUnknown,
   };
   std::string client;
@@ -29,12 +29,12 @@ struct Sample {
   std::string_view kind;
   Instant began, ended;
   End end = End::kDone;
-  bool changes = false;  // it asked for a change that is durable once it is done
+  bool changes = false;  // the operation is a change that is durable on success
 
   bool failed() const { return end == End::kRefused || end == End::kUnknown; }
 };
 
-// Leaves out the checker, whose probes serve nobody, and operations whose client died.
+// Adds the history's operations, except the checker's probes and those whose client died.
 void add_samples(const History& history, std::vector<Sample>& samples);
 
 }  // namespace dogfs::sim

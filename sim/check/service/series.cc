@@ -13,7 +13,7 @@ double seconds_of(TimeWindow window) {
   return std::chrono::duration<double>(window.until - window.from).count();
 }
 
-// By the nearest rank.
+// Computes the percentile by the nearest-rank method.
 Duration percentile_of(const std::vector<Duration>& sorted, size_t percent) {
   return sorted[(sorted.size() * percent + 99) / 100 - 1];
 }
@@ -48,8 +48,8 @@ Series::Series(std::span<const Sample> samples, Selection selection, Instant fir
   }
 }
 
-// From the last entry back. A pause ends when the client is served, or gives up for good. It begins
-// when the client was served before, or else when it next asked.
+// Scans the entries backwards. A pause ends when the client is served, or gives up for good. It
+// begins when the client was served before, or else when it next asked.
 void Series::add_pauses(std::span<const Entry> of_client) {
   Instant asked = kNever;
   Instant ends = of_client.back().sample->ended;

@@ -1,6 +1,6 @@
 #pragma once
-// Series: the samples of one kind of operation, of one client, or of all, and their measure in any
-// window of time. README.md defines the measures. Pure.
+// Series: the samples of one kind of operation, of one client, or of all, and their metrics in any
+// window of time. README.md defines the metrics. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -24,29 +24,29 @@ struct ServiceMeasure {
   // Fewer operations than this give a rate that is mostly chance.
   static constexpr uint64_t kTellingCount = 20;
 
-  TimeWindow window;  // as far as clients worked in it
+  TimeWindow window;  // narrowed to the time in which clients were active
   uint64_t served = 0;
-  double rate = 0;                      // served a second
-  std::optional<Duration> median, p99;  // absent: no operation was done
-  Duration pause{};                     // the longest of any client
+  double rate = 0;                      // operations served per second
+  std::optional<Duration> median, p99;  // latencies; absent if no operation completed
+  Duration pause{};                     // the longest time that any client went unserved
   Instant pause_began{};
   uint64_t refused = 0;
   uint64_t unknown = 0;
 
-  // Of the calm time: whether its rate can be compared with that of `other`.
+  // Whether the rate of this fault-free baseline can be compared with the rate of `other`.
   bool can_be_compared_with(const ServiceMeasure& other) const;
 };
 
 class Series {
  public:
   struct Selection {
-    std::string_view kind = {};    // empty: all
-    std::string_view client = {};  // likewise
+    std::string_view kind = {};    // empty selects all kinds of operation
+    std::string_view client = {};  // empty selects all clients
   };
   // Nothing that happens after `first_fault` counts for a window that has ended by then.
   Series(std::span<const Sample> samples, Selection selection, Instant first_fault);
 
-  // Absent: the clients did not work in the window.
+  // Returns nothing if no client was active in the window.
   std::optional<ServiceMeasure> measure(TimeWindow window) const;
   std::optional<ServiceMeasure> calm() const { return measure({.until = first_fault_}); }
 
@@ -59,7 +59,7 @@ class Series {
 
   Instant first_fault_;
   TimeWindow worked_{.from = kNever, .until = {}};
-  std::vector<Entry> entries_;  // by client, then by end; they point into the samples
+  std::vector<Entry> entries_;  // sorted by client, then by end time; they point into the samples
   std::vector<TimeWindow> pauses_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
-// ServiceLimit: one entry of a scenario's `expect.service`: what clients may suffer in a window of
-// time. README.md defines the windows and the measures.
+// ServiceLimit: one entry of a scenario's `expect.service`. It limits the degradation that clients
+// may see in a window of time. README.md defines the windows and the measures.
 
 #include <cstdint>
 #include <optional>
@@ -13,13 +13,13 @@ namespace dogfs::sim {
 struct ServiceLimit {
   enum class During : uint8_t { kRun, kCalm, kFaults, kRecovery };
   During during = During::kRun;
-  std::optional<Duration> fault_at;     // instead: during the faults that are planned for this time
-  std::optional<Duration> from, until;  // narrow the window
-  Duration settle{};                    // is skipped at the start of the window
-  std::string operation;                // a Sample::kind; empty: all
-  bool each_client = false;             // otherwise all clients together
+  std::optional<Duration> fault_at;     // replaces `during`: the faults planned for this time
+  std::optional<Duration> from, until;  // optional bounds that narrow the window
+  Duration settle{};                    // the time skipped at the start of the window
+  std::string operation;                // a Sample::kind; empty selects all kinds
+  bool each_client = false;             // applies the limit to each client instead of their total
 
-  // A percentage is of the same measure in the calm time.
+  // A percentage is relative to the same metric before the first fault.
   std::optional<uint64_t> rate_min, rate_percent_min;
   std::optional<Duration> median_max, p99_max;
   std::optional<uint64_t> median_percent_max, p99_percent_max;

@@ -41,8 +41,8 @@ std::vector<TimeWindow> judged_windows(const ServiceRecord& record, const Servic
   return windows;
 }
 
-// From the start of the window until each group that elected during the window, or during its
-// longest pause, had its first new leader.
+// Returns the time from the start of the window until each group that elected during the window, or
+// during its longest pause, had its first new leader.
 Duration election_length(const ServiceRecord& record, const ServiceMeasure& found) {
   const Instant from = found.window.from;
   const Instant until = std::max(found.window.until, found.pause_began + found.pause);
@@ -57,12 +57,12 @@ Duration election_length(const ServiceRecord& record, const ServiceMeasure& foun
   return longest;
 }
 
-// Holds one measure to one limit.
+// Checks one measurement against one service limit.
 class LimitJudge {
  public:
   struct Subject {
-    size_t number;    // of the limit
-    std::string who;  // "the clients", "client-2 (put)"
+    size_t number;    // the limit's index in `expect.service`
+    std::string who;  // for example "the clients" or "client-2 (put)"
     ServiceMeasure found;
     std::optional<ServiceMeasure> calm;
     Duration election;
@@ -153,7 +153,7 @@ class LimitJudge {
                     latency_text(window.until.time_since_epoch()), text);
   }
 
-  // No operation was done, and none failed: that is no bad service.
+  // A window in which no operation completed and none failed does not show bad service.
   bool lacks_latency(std::string_view member) {
     const ServiceMeasure& found = subject_.found;
     if (found.median || found.refused + found.unknown > 0) return false;
@@ -178,7 +178,7 @@ class LimitJudge {
   Violations& violations_;
 };
 
-// An empty name stands for all together.
+// Returns the clients to check. An empty name stands for all clients together.
 std::set<std::string_view> judged_clients(const ServiceRecord& record, const ServiceLimit& limit) {
   if (!limit.each_client) return {""};
   std::set<std::string_view> clients;

@@ -1,6 +1,7 @@
 #pragma once
-// ServiceRecord: all that is needed of a run, simulated or real, to tell what its clients suffered.
-// A plain value: the run fills it when it has ended, and the table and the oracle read it.
+// ServiceRecord: the operations, faults and elections of a simulated or real run, from which
+// service is measured. A plain value: the run fills it when it has ended, and the table and the
+// oracle read it.
 
 #include <algorithm>
 #include <optional>
@@ -18,7 +19,7 @@ namespace dogfs::sim {
 struct FaultWindow {
   std::string name;
   std::vector<Duration> planned;   // the `at` of each fault
-  std::optional<TimeWindow> time;  // absent: no fault came
+  std::optional<TimeWindow> time;  // absent if no fault was injected
 };
 
 struct ServiceRecord {
@@ -27,18 +28,18 @@ struct ServiceRecord {
     Instant won;
   };
   std::vector<Sample> samples;
-  std::vector<FaultWindow> faults;  // the same ones in each run of a scenario
+  std::vector<FaultWindow> faults;  // the same list in every run of a scenario
   std::vector<std::string> misses;  // a sentence for each fault without a victim or an effect
   std::vector<Election> elections;
 
-  // kNever if no fault came.
+  // Returns the start of the first fault, or kNever if none was injected.
   Instant first_fault() const {
     Instant first = kNever;
     for (const FaultWindow& fault : faults)
       if (fault.time) first = std::min(first, fault.time->from);
     return first;
   }
-  // From the end of the last fault on. Absent if no fault came.
+  // Returns the window after the last fault ended, or nothing if none was injected.
   std::optional<TimeWindow> recovery() const {
     std::optional<TimeWindow> after;
     for (const FaultWindow& fault : faults)

@@ -1,6 +1,6 @@
 #pragma once
-// ServiceTable: what clients suffered in the calm time, during each fault, and in the recovery. The
-// tables of several runs of one scenario merge into one that has the worst values. Pure.
+// ServiceTable: the service that clients got before the faults, during each fault, and afterwards.
+// The tables of several runs of one scenario merge into one that has the worst values. Pure.
 
 #include <cstdint>
 #include <functional>
@@ -21,7 +21,7 @@ struct ServiceTable {
 
   struct Values {
     double rate = 0;
-    std::optional<double> share;  // of the calm rate; absent: too few operations to compare
+    std::optional<double> share;  // fraction of the baseline rate; absent with too few operations
     std::optional<Duration> median, p99;
     Duration pause{};
     uint64_t refused = 0;
@@ -29,16 +29,16 @@ struct ServiceTable {
   };
   struct Row {
     std::string name;
-    // By kind of operation, and kAllKinds. Empty: no client worked in the window.
+    // The metrics for each kind of operation, and for kAllKinds. Empty if no client was active.
     std::map<std::string, Values, std::less<>> kinds;
   };
 
-  uint64_t runs = 0;  // 0: there is no table
+  uint64_t runs = 0;  // the number of merged runs; 0 for an empty table
   std::vector<Row> rows;
-  std::map<std::string, uint64_t> misses;  // ServiceRecord::misses, and in how many runs
+  std::map<std::string, uint64_t> misses;  // counts the runs with each of ServiceRecord::misses
 
   static ServiceTable of(const ServiceRecord& record);
-  // `other` is of the same scenario, or is no table.
+  // Keeps the worst values of both tables. `other` must be empty or from the same scenario.
   void merge(const ServiceTable& other);
 };
 

@@ -1,8 +1,8 @@
 #pragma once
-// TurnWatch: no metadata server visits many rows without letting other work run. The tree counts
-// the rows, and the watch reads that count behind each event of the world. So it covers every loop,
-// heartbeat and answer, whether that asks for a budget or not. Log entries have their own limits,
-// and do not count. Pure.
+// TurnWatch: checks that no metadata server visits many rows without letting other work run. The
+// B-tree counts the rows, and the watch reads that count after each simulated event. So it covers
+// every loop, heartbeat and answer, whether that asks for a budget or not. Log entries have their
+// own limits, and do not count. Pure.
 
 #include <algorithm>
 #include <cstdint>
@@ -16,10 +16,10 @@ namespace dogfs::sim {
 
 class TurnWatch {
  public:
-  // A turn may have several parts with a budget each, and may end a page that it has begun.
+  // One event-loop turn may run several tasks with a row budget each, and may finish a page.
   static constexpr uint64_t kBudgetsPerTurn = 4;
 
-  // For all metadata servers, whose budgets have so many rows.
+  // Returns the counter that all metadata servers share. `rows_per_turn` is their row budget.
   metadata::RowCounts* counter(uint64_t rows_per_turn) {
     limit_ = kBudgetsPerTurn * rows_per_turn;
     return &counts_;
@@ -34,7 +34,7 @@ class TurnWatch {
 
   uint64_t rows() const { return counts_.all - counts_.applying; }
   uint64_t limit() const { return limit_; }
-  // Since the last call.
+  // Returns the most rows visited in one event-loop turn since the last call.
   uint64_t take_longest() { return std::exchange(recent_longest_, 0); }
 
   void judge(Violations& violations) const {

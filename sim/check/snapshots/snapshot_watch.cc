@@ -45,7 +45,7 @@ class SnapshotRowCheck {
     }
   }
 
-  std::set<BlockId> blocks;  // that the walk has met
+  std::set<BlockId> blocks;  // the blocks that the walk has visited
 
  private:
   const metadata::Tables& owner(Slot slot) const {

@@ -16,14 +16,14 @@ namespace dogfs::sim {
 
 class SnapshotWatch {
  public:
-  using Groups = std::vector<const metadata::Tables*>;  // sorted
+  using Groups = std::vector<const metadata::Tables*>;  // sorted by group
   explicit SnapshotWatch(Violations& violations) : violations_(violations) {}
 
   static bool is_about_snapshots(const metadata::Operation& operation);
-  // After each such entry. All snapshots are checked whenever one is created or deleted.
+  // Call after each entry about snapshots. Creating or deleting a snapshot checks all snapshots.
   void follow(const Groups& groups);
   void check(const Groups& groups) const;
-  // An ordinary state that was the present at the snapshot's moment. Null: there is no snapshot.
+  // Returns the copy of the state from when the snapshot was taken; null for an unknown snapshot.
   std::shared_ptr<const metadata::StateMachine> moment(metadata::SnapshotNumber number) const;
 
  private:

@@ -1,7 +1,8 @@
 #pragma once
-// CompactionWatch: how long each block of a pack has been sparse: sealed, converted, and with less
-// of it in use than limits::kPackLivePercentMin, by a recount of the rows (space_recount.h). Given
-// time and a healed cluster, none stays so. Owned by the run's census; pure.
+// CompactionWatch: tracks how long each block of a pack has been sparse: sealed, converted, and
+// with less of it in use than limits::kPackLivePercentMin, by a recount of the rows
+// (space_recount.h). Given time and a healed cluster, no block stays sparse. Owned by the run's
+// disk scan; pure.
 
 #include <cstdint>
 #include <map>
@@ -15,9 +16,9 @@ namespace dogfs::sim {
 
 class CompactionWatch {
  public:
-  // What the rows say now; the more often, the better it knows since when.
+  // Records which blocks are sparse now. More frequent calls give more exact start times.
   void look(const SpaceRecount& recount, Instant now);
-  // kSpace for each block that is sparse since before `since`.
+  // Reports kSpace for each block that has been sparse since before `since`.
   void judge(Instant since, Violations& violations) const;
 
  private:

@@ -35,7 +35,7 @@ std::optional<DurableDisk::File> file_on_disk(const metadata::StateMachine& stat
   const placement::Node* known = state.cluster_map().find(node);
   if (known == nullptr || known->state == placement::NodeState::kGone) return std::nullopt;
   const auto disk = std::ranges::find(disks, known->name, &DurableDisk::name);
-  if (disk == disks.end()) return DurableDisk::File{};  // a renamed server is believed
+  if (disk == disks.end()) return DurableDisk::File{};  // assume a renamed server has the file
   return (*disk)->find(path);
 }
 
@@ -65,7 +65,7 @@ Holdings take_holdings(const metadata::StateMachine& state,
                .log = row->has_log(),
                .needed = row->policy.data_shards(),
                .holders = {}};
-    // The end of an open log is found by enough copies to meet every quorum that acknowledged.
+    // Finding an open log's end takes enough replicas to overlap every write quorum.
     if (holding.open && !row->pack)
       holding.needed = static_cast<uint32_t>(row->shards.size() + 1) / 2;
     for (uint32_t i = 0; i < row->shards.size(); ++i) {

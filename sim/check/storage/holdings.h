@@ -1,10 +1,10 @@
 #pragma once
-// The oracles on what a cluster says of itself. Holdings are the truth: for each block that files
-// have bytes in, the servers on whose disks its shards or logs lie. None of the product's code for
-// margins is used. A spoiled file counts as held, since nobody knows of damage before reading it.
+// Oracles that check a cluster's status reports against its disks. For each block that files use,
+// they find the servers that really store its shards or logs, without the product's code for
+// margins. A corrupt file counts as stored, since nobody knows of damage before reading it.
 //
-// A question takes time. So it is judged by the holdings before and after it, and only by what was
-// amiss at both moments. Pure.
+// A status request takes time. So the disks are scanned before and after it, and only problems
+// found in both scans count. Pure.
 
 #include <cstdint>
 #include <map>
@@ -23,32 +23,32 @@ struct Holding {
   PlacementVersion placement;
   bool open = false;  // an append log that is not sealed
   bool log = false;
-  uint32_t needed = 0;          // shards, to read it
-  std::vector<NodeId> holders;  // by shard; 0: no disk has it, or its row gave it up
-  uint32_t spoiled = 0;         // of the shards that are held, those that a fault has damaged
+  uint32_t needed = 0;          // the number of shards needed to read the block
+  std::vector<NodeId> holders;  // by shard; 0 if no disk has the shard or the metadata dropped it
+  uint32_t spoiled = 0;         // the number of stored shards that a fault has corrupted
 };
 using Holdings = std::map<BlockId, Holding>;
 
 Holdings take_holdings(const metadata::StateMachine& state,
                        const std::vector<const DurableDisk*>& disks);
 
-// The blocks that stayed where they were, each shard with its holder at either moment. Servers that
-// were `away` all the time hold nothing.
+// Returns the blocks whose placement did not change. A shard counts if it was stored `before` or
+// `after`, unless its server was `away` the whole time.
 Holdings held_throughout(const Holdings& before, const Holdings& after,
                          const std::set<NodeId>& away);
 
-// kStatus: the status found nothing missing.
+// Checks a status report that no shard is missing. Reports kStatus if it is false.
 void check_called_whole(const Holdings& holdings, Violations& violations);
-// kStatus: the status found that the loss of any zone is survived.
+// Checks a status report that the loss of any zone is survived. Reports kStatus if it is false.
 void check_called_spread(const Holdings& holdings, const placement::ClusterMap& map,
                          Violations& violations);
-// kStatus: ok-to-stop said yes to these servers.
+// Checks ok-to-stop's approval of these servers. Reports kStatus if stopping them is unsafe.
 void check_may_stop(const Holdings& holdings, const std::set<NodeId>& servers,
                     Violations& violations);
-// kStatus: a drain called the server empty.
+// Checks a drain's report that the server is empty. Reports kStatus if it is false.
 void check_called_empty(const Holdings& holdings, NodeId server, Violations& violations);
-// kRepairBound: the time for urgent repairs is over. No block may be without a margin while one of
-// the `spare` servers, which are live and have room, has no shard of it.
+// Call after the deadline for urgent repairs. Reports kRepairBound for a block with no redundancy
+// left while a `spare` server (live, with free space) has no shard of it.
 void check_urgent_repaired(const Holdings& holdings, const std::set<NodeId>& spare,
                            Violations& violations);
 

@@ -40,10 +40,10 @@ NamedLengths lengths_below(const metadata::Tables& tables, InodeId top) {
   return found;
 }
 
-// Of one block: begin and end, and the raw bytes that a thousand of its bytes need.
+// The used ranges of one block: begin, end, and the raw bytes needed per 1000 data bytes.
 using UsedRanges = std::set<std::tuple<uint64_t, uint64_t, uint64_t>>;
 
-// Returns the bytes of the block that files have.
+// Returns the bytes of the block that files refer to.
 uint64_t recount_needed(const UsedRanges& ranges, LedgerRecount& recount) {
   uint64_t live = 0;
   for (uint64_t counted = 0; const auto& [begin, end, permille] : ranges) {

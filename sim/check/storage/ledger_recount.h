@@ -21,12 +21,12 @@ struct LedgerRecount {
   uint64_t shard_bytes = 0;
   uint64_t snapshot_bytes = 0;
   uint64_t dead_bytes = 0;
-  // Of the ranges of blocks that files have, each byte once, under the storage policy of a file.
+  // The space that the block ranges in use need under their files' policies, each byte once.
   uint64_t needed_bytes = 0;
 };
 
 LedgerRecount recount_ledger(const metadata::Tables& tables);
-// The first figure that `told` has otherwise; empty if there is none. It may have too few dead
+// Describes the first figure in which `told` differs, or returns "". `told` may have too few dead
 // bytes: the metadata do not know where the ranges of files overlap.
 std::string find_miscount(const LedgerRecount& recount, const metadata::SpaceCounts& told);
 

@@ -1,5 +1,5 @@
 #pragma once
-// LossWatch: remembers since when each block of a file has had too few sound shards on the disks.
+// LossWatch: remembers since when each block of a file has had too few intact shards on the disks.
 // A block that regains them, or that no file has any more, is forgotten. Pure.
 
 #include <map>
@@ -16,10 +16,10 @@ namespace dogfs::sim {
 class LossWatch {
  public:
   void look(const Holdings& holdings, Instant now);
-  // Of the file's earliest lost block.
+  // Returns when the file first lost a block, or nothing if no block is lost.
   std::optional<Instant> lost_at(const metadata::StateMachine& state,
                                  const std::string& path) const;
-  // kDurability for the earliest loss.
+  // Reports kDurability for the block that was lost first.
   void judge(Violations& violations) const;
 
  private:

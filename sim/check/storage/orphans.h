@@ -24,7 +24,7 @@ struct Orphan {
 std::vector<Orphan> find_orphans(const metadata::StateMachine& state,
                                  const std::vector<const DurableDisk*>& disks);
 
-// kSpace for each orphan: faults ended `calm_for` ago, which is time enough.
+// Reports kSpace for each orphan. Faults ended `calm_for` ago, which is enough to delete them all.
 void check_orphans_deleted(const std::vector<Orphan>& orphans, Duration calm_for,
                            Violations& violations);
 

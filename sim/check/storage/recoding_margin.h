@@ -8,7 +8,7 @@
 
 namespace dogfs::sim {
 
-// `tables`: of the group that has just applied the command. Reports under kDurability.
+// `tables` belong to the group that has just applied the command. Reports kDurability.
 void check_recoding_margin(const CommittedCommand& committed, const metadata::Tables& tables,
                            Violations& violations);
 

@@ -23,7 +23,7 @@ bool takes_moved_shard(const placement::Node& node, uint64_t bytes) {
          placement::room_on(node, bytes, kUse, unrecorded) != placement::Room::kNone;
 }
 
-// Live servers that have a shard of the block, or room for one.
+// Live servers that have a shard of the block, or free space for one.
 ServersByDomain live_servers(const ClusterMap& map, const std::set<NodeId>& holders,
                              uint64_t shard_bytes) {
   ServersByDomain zones;
@@ -34,7 +34,7 @@ ServersByDomain live_servers(const ClusterMap& map, const std::set<NodeId>& hold
   return zones;
 }
 
-// "0 on node 3, 1 lost by node 4, 2 nowhere".
+// Returns text like "0 on node 3, 1 lost by node 4, 2 nowhere".
 std::string shards_of(const BlockRow& row) {
   std::string text;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {

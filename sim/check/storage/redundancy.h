@@ -1,6 +1,6 @@
 #pragma once
-// What of a cluster that has healed is not as it should be: each sealed block has all its shards,
-// on servers that are live, each on another, and no zone has more of them than must be. Pure.
+// Finds missing redundancy in a healed cluster. Each sealed block must have all its shards, each on
+// a different live server, and no more of them in one zone than necessary. Pure.
 
 #include <cstdint>
 #include <map>
@@ -14,14 +14,14 @@ namespace dogfs::sim {
 // How many servers, or shards, each zone or machine has.
 using ServersByDomain = std::map<std::string, uint32_t>;
 
-// So many shards of a block one domain must have at least.
+// Returns how many of a block's shards the fullest failure domain holds under the best spread.
 uint32_t fewest_together(const ServersByDomain& servers, uint32_t shards);
 
-// What a block lacks; empty: nothing.
+// Describes the block's missing redundancy, or returns "" if it has full redundancy.
 std::string lack_of(const metadata::BlockRow& row, const placement::ClusterMap& map);
 
-// The first block that lacks something, and what; empty: none does. Of garbage and of append logs
-// nothing is demanded.
+// Describes the first block that lacks redundancy, or returns "". Skips garbage blocks and append
+// logs.
 std::string find_lack(const metadata::StateMachine& state);
 
 }  // namespace dogfs::sim

@@ -1,7 +1,7 @@
 #pragma once
-// The order of repairs, judged by the committed log alone: of those of one block, each builds on
-// the one before, and among blocks the riskiest come first. Pure functions, for the end of a run in
-// either world.
+// Checks the order of repairs from the committed log alone. Each repair of a block builds on the
+// previous repair, and the blocks most at risk come first. Pure functions, for the end of a
+// simulated or real run.
 
 #include <vector>
 
@@ -10,14 +10,14 @@
 
 namespace dogfs::sim {
 
-// kInvariants when a repair was taken that did not know of an earlier one of its block. Its files
-// name a placement that a deletion order may cover.
+// Reports kInvariants if a repair was accepted that did not know of an earlier repair of its block.
+// Its shard files name a placement that a deletion order may cover.
 void check_repair_placements(const std::vector<CommittedCommand>& commands, Violations& violations);
 
-// No block with a margin is repaired while a readable block without one has a shard that is known
-// to be lost. That holds only where no repair is under way when the shards are lost, and none
-// fails; so a scenario has to ask for it.
-// kRedundancy, too, when blocks of one of the two kinds were never repaired: nothing was shown.
+// Checks that no block with spare redundancy is repaired while a readable block with none has a
+// shard known to be lost. That holds only if no repair is in flight when the shards are lost, and
+// none fails; so a scenario must opt in. Also reports kRedundancy if either kind of block was never
+// repaired, since the run then proves nothing.
 void check_repair_order(const std::vector<CommittedCommand>& commands, Violations& violations);
 
 }  // namespace dogfs::sim

@@ -1,7 +1,7 @@
 #pragma once
-// ReplacementWatch: whether a chunk server took the place of another that had not lost its disk. A
-// blank directory under a known name is mostly a disk that is not mounted, so only a person may say
-// that it is more. Pure; owned by whoever follows the log.
+// ReplacementWatch: detects a chunk server that replaced another whose disk was not lost. An empty
+// directory under a known name is usually an unmounted disk, so only an operator may declare it a
+// replacement. Pure; owned by whoever follows the log.
 
 #include <map>
 #include <string>
@@ -18,13 +18,13 @@ class ReplacementWatch {
  public:
   using Disks = std::vector<const DurableDisk*>;
 
-  // Each command of the log, in its order and soon after it was committed. kIdentity when a chunk
-  // server has the name of another one, whose disk was never lost.
+  // Call for each command in log order, soon after its commit. Reports kIdentity if a chunk server
+  // takes the name of another server whose disk was never lost.
   void follow(const CommittedCommand& committed, const Disks& disks, Violations& violations);
   uint64_t replaced() const { return replaced_; }
 
  private:
-  std::map<std::string, StoreId> stores_;  // of the server that has the name
+  std::map<std::string, StoreId> stores_;  // the current store id for each server name
   uint64_t replaced_ = 0;
 };
 

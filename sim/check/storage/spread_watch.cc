@@ -17,7 +17,7 @@ namespace {
 
 // Zones, or the machines of one zone, by name.
 struct Domains {
-  ServersByDomain servers;  // that got a shard, or could have
+  ServersByDomain servers;  // servers that got a shard, or could have
   ServersByDomain shards;
 
   void add(const std::string& name, bool has_shard) {
@@ -70,7 +70,7 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
   if (const auto* reply = answer_as<metadata::ConversionBegun>(committed); reply && !begin)
     take(reply->next, {.bytes = reply->next.length}, tables.map());
   if (const auto* late = std::get_if<metadata::PlaceLateShards>(&operation); late && late->needed) {
-    // The spares are chosen now, and judged at the commit, when more servers may be live.
+    // The spares are chosen now, and checked at the commit, when more servers may be live.
     std::vector<NodeId>& unreachable = unreachable_[late->block];
     unreachable.insert(unreachable.end(), late->avoid.begin(), late->avoid.end());
     for (const auto& [id, node] : tables.map().nodes())
@@ -81,7 +81,7 @@ void SpreadWatch::follow(const CommittedCommand& committed, const metadata::Tabl
     for (const metadata::CommittedBlock& block : commit->blocks) take_commit(block, tables);
 }
 
-// A later answer that names the block again says nothing about the map of its own time.
+// A later reply that repeats the block's placement is not checked against the newer cluster map.
 void SpreadWatch::take(const metadata::PlacedBlock& block, Placing placing,
                        const placement::ClusterMap& map) {
   const auto [known, fresh] = placed_.try_emplace({block.block, block.generation});
@@ -107,9 +107,9 @@ void SpreadWatch::take_commit(const metadata::CommittedBlock& block,
     placing.servers.push_back(shard.node);
     moved = moved || std::ranges::count(before, shard.node) == 0;
   }
-  placing.avoid = before;  // those of them that have no shard were late
+  placing.avoid = before;  // the original servers without a shard were too slow
   for (const metadata::ShardRow& shard : row->shards)
-    if (!shard.durable) placing.avoid.push_back(shard.node);  // also a spare may be late
+    if (!shard.durable) placing.avoid.push_back(shard.node);  // a spare may be slow, too
   if (const auto named = unreachable_.find(block.block); named != unreachable_.end())
     placing.avoid.insert(placing.avoid.end(), named->second.begin(), named->second.end());
   if (const auto newest = newest_at_choice_.find(block.block); newest != newest_at_choice_.end())

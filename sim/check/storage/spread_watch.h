@@ -1,10 +1,10 @@
 #pragma once
-// SpreadWatch: judges where the log places new blocks, append logs and their conversions, by the
+// SpreadWatch: checks where the log places new blocks, append logs and their conversions, by the
 // cluster map of that moment. No server gets two shards. No zone gets more than it must, and within
-// a zone no machine does, given the live servers with ample room that the writer did not ask to
-// avoid. A block that is committed on other servers than it was placed on is spread no worse,
-// unless it needed spares and no better server was live and in time.
-// Pure; owned by whoever follows the log.
+// a zone no machine does, given the live servers with ample free space that the writer did not ask
+// to avoid. A block that is committed on other servers than it was placed on is spread no worse,
+// unless it needed spares and no better server was live and responsive. Pure; owned by whoever
+// follows the log.
 
 #include <cstdint>
 #include <map>
@@ -22,9 +22,9 @@ namespace dogfs::sim {
 
 struct Placing {
   BlockId block;
-  std::vector<NodeId> servers;     // that get a shard each
-  uint64_t bytes = 0;              // that this log entry may promise to one server, at most
-  std::vector<NodeId> avoid = {};  // that the writer could not reach
+  std::vector<NodeId> servers;     // the servers that get one shard each
+  uint64_t bytes = 0;              // the most bytes that this log entry may reserve on one server
+  std::vector<NodeId> avoid = {};  // servers that the writer could not reach
   uint32_t in_zone_before = 0;     // the most shards in one zone by an earlier placement
 };
 
@@ -32,9 +32,9 @@ class SpreadWatch {
  public:
   explicit SpreadWatch(Violations& violations) : violations_(violations) {}
 
-  // `tables`: of the group that has just applied the command.
+  // `tables` belong to the group that has just applied the command.
   void follow(const CommittedCommand& committed, const metadata::Tables& tables);
-  // Reports under kSpread. Returns the most shards that one zone has.
+  // Reports kSpread for a bad placement. Returns the most shards that one zone has.
   uint32_t judge(const Placing& placing, const placement::ClusterMap& map);
   void count(Tally& tally) const;
 
@@ -42,7 +42,7 @@ class SpreadWatch {
   struct Placed {
     std::vector<NodeId> servers;
     uint32_t in_zone = 0;
-    uint64_t bytes = 0;  // as allocated; spares need room for them, however short the block ends
+    uint64_t bytes = 0;  // as allocated; spares need this much space even if the block is shorter
   };
 
   void take(const metadata::PlacedBlock& block, Placing placing, const placement::ClusterMap& map);
@@ -50,9 +50,10 @@ class SpreadWatch {
 
   Violations& violations_;
   std::map<std::pair<BlockId, Generation>, Placed> placed_;
-  std::map<BlockId, std::vector<NodeId>> unreachable_;  // for a client that needed spares
+  // Servers that each block's writer failed to reach.
+  std::map<BlockId, std::vector<NodeId>> unreachable_;
   std::map<BlockId, NodeId>
-      newest_at_choice_;      // of the servers; later ones could not be its spares
+      newest_at_choice_;      // the newest server that could be each block's spare
   uint64_t with_choice_ = 0;  // placements that could have crowded a zone
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 // The oracles of identities: nobody acts without the right, and nobody with the right is locked
-// out. They judge trials, which are requests whose right is known beforehand.
+// out. They check access attempts whose correct outcome is known beforehand.
 //
 // A server learns of a change of trust some time after the leader. So a request counts as forbidden
 // only at a server that the leader had reported to hold a state that forbids it. From then on the
@@ -21,26 +21,26 @@ namespace dogfs::sim {
 enum class Reaction : uint8_t { kServed, kDenied, kOther };
 
 struct Trial {
-  std::string kind{};  // names its figures: "revoked_key" is counted as "denied.revoked_key"
-  std::string act{};   // for people: "shard_stat"
-  // The host that decides. Empty: whichever metadata server leads, or the client itself.
+  std::string kind{};  // names the counter: "revoked_key" is counted as "denied.revoked_key"
+  std::string act{};   // the operation's name for reports, such as "shard_stat"
+  // The host that authorizes the request. Empty for the metadata leader, or the client itself.
   std::string server{};
-  // The version of the state of trust that ended the right. 0: the first that requires proofs.
+  // The trust state version that revoked the right. 0: the first that requires credentials.
   uint64_t since = 0;
   bool entitled = false;
   Instant began{};
   Instant ended{};
   Reaction reaction = Reaction::kOther;
-  std::string said{};  // the error
+  std::string said{};  // the text of the error
 };
 
-// Which versions of the state of trust the servers were reported to hold. Times must not decrease.
+// Which versions of the trust state the servers were reported to hold. Times must not decrease.
 class Confirmations {
  public:
   void confirm(const std::string& server, uint64_t version, Instant now);
-  // The server starts without the disk that held its state.
+  // Call when the server starts without the disk that held its trust state.
   void forget(const std::string& server, Instant now);
-  // The lowest version that the server had to know in that time; 0: none.
+  // Returns the lowest trust state version that the server held in that interval, or 0.
   uint64_t held(const std::string& server, Instant from, Instant until) const;
 
  private:
@@ -49,20 +49,20 @@ class Confirmations {
 
 struct TrustHistory {
   Confirmations confirmations;
-  uint64_t required_since = 0;  // the first version that was seen to require proofs
+  uint64_t required_since = 0;  // the first trust state version seen to require credentials
   std::vector<Trial> trials;
 
-  // Whether the server had to refuse it.
+  // Whether the server was obliged to refuse this attempt.
   bool forbids(const Trial& trial) const;
 };
 
-// kRights for a forbidden trial that was served, kLockout for an entitled trial that was denied.
+// Reports kRights if a forbidden attempt was served, and kLockout if a permitted one was denied.
 void check_trials(const TrustHistory& history, Violations& violations);
-// "denied.KIND" and "admitted.KIND", of the trials that were judged.
+// Counts the checked attempts as "denied.KIND" and "admitted.KIND".
 void count_trials(const TrustHistory& history, Tally& tally);
 
-// kLockout for any operation that was denied, and for a client that keeps asking after `healed` and
-// is never answered. All clients of `history` have the right to what they ask.
+// Reports kLockout for any operation that was denied, and for a client that keeps asking after
+// `healed` and is never answered. All clients of `history` are authorized for their requests.
 void check_clients_served(const History& history, Instant healed, Violations& violations);
 
 }  // namespace dogfs::sim

@@ -1,7 +1,7 @@
 #pragma once
 // Builds: which servers of a run have the older build, and whether the cluster may have left that
-// build behind. The older build is this code with a lower limit: it announces that version, and
-// stops at an entry or a snapshot of a newer one. Pure; owned by the cluster.
+// build behind. The older build is this code with a lower maximum cluster version: it announces
+// that version, and stops at an entry or a snapshot of a newer version. Pure; owned by the cluster.
 
 #include <algorithm>
 #include <cstdint>
@@ -20,7 +20,7 @@ inline bool begins_with_older_build(const ClusterShape& shape, const std::string
 
 class Builds {
  public:
-  // The shape outlives this.
+  // `shape` must outlive this object.
   explicit Builds(const ClusterShape& shape) : shape_(shape) {}
 
   bool is_older(const std::string& server) const {
@@ -29,11 +29,11 @@ class Builds {
   bool was_always_older(const std::string& server) const {
     return is_older(server) && !touched_.contains(server);
   }
-  // For the options of a server that starts.
+  // The highest cluster version that the server's build knows. Nothing for the current build.
   std::optional<uint32_t> newest_version(const std::string& server) const {
     return is_older(server) ? shape_.older_build : std::nullopt;
   }
-  // From its next start on. False: the server has that build already.
+  // Selects the build for the server's next start. Returns false if it already has that build.
   bool install(const std::string& server, bool older) {
     if (older == is_older(server)) return false;
     if (switched_.erase(server) == 0) switched_.insert(server);
@@ -43,15 +43,15 @@ class Builds {
 
   void upgrade_asked() { ++upgrades_not_refused_; }
   void upgrade_refused() { --upgrades_not_refused_; }
-  // Its build is older than the cluster's version may be, so it has a reason to end.
+  // Whether the cluster version may be too new for the server's build, which justifies an exit.
   bool is_left_behind(const std::string& server) const {
     return upgrades_not_refused_ > 0 && is_older(server);
   }
 
  private:
   const ClusterShape& shape_;
-  std::set<std::string> switched_;  // have another build than at the start
-  std::set<std::string> touched_;   // had another build at some time
+  std::set<std::string> switched_;  // servers whose build differs from their initial build
+  std::set<std::string> touched_;   // servers whose build was ever changed
   uint64_t upgrades_not_refused_ = 0;
 };
 

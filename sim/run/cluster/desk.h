@@ -13,17 +13,17 @@
 
 namespace dogfs::sim {
 
-// What an operator's process has.
+// The environment and the clients of an operator's process.
 struct Desk {
   Env& env;
   nodes::Client& client;
   nodes::GroupAdmin& admin;
 };
 using DeskWork = std::function<Task<>(Desk desk)>;
-// The root task of such a process.
+// The root task of an operator's process: creates the clients and runs `work` with them.
 Task<> work_at_desk(Env& env, nodes::ClientOptions options, DeskWork work);
 
-// Boots such a process on a new machine that no fault strikes.
+// Boots an operator's process on a new machine that is exempt from faults.
 void open_desk(Machines& machines, const std::string& name, DeskWork work);
 
 }  // namespace dogfs::sim

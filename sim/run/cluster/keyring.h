@@ -1,7 +1,7 @@
 #pragma once
-// Keyring: the credentials of a cluster, as its owner keeps them: the root key, the foundation, and
-// a join token for each server that needs one. Every process that is no server gets its access key
-// from here when it boots. Owned by the Cluster; in an open cluster it does nothing.
+// Keyring: the credentials of a cluster, as its owner keeps them: the root key, the bootstrap
+// secrets, and a join token for each server that needs one. Every process that is not a server gets
+// its access key from here when it boots. Owned by the Cluster; in an open cluster it does nothing.
 
 #include <map>
 #include <memory>
@@ -38,16 +38,16 @@ class Keyring {
   static std::shared_ptr<trust::Trust> trust_of(const trust::ClientCredentials& credentials);
 
   bool secure() const { return security_ != Security::kOff; }
-  // The first. Only of a secure run.
+  // The cluster's original bootstrap secrets. Requires a secure run.
   const trust::Foundation& foundation() const { return *foundation_; }
   TrustHistory& history() { return history_; }
   const TrustHistory& history() const { return history_; }
 
-  // Hosts that are not named here get the root key.
+  // Hosts that are passed to neither of these two methods get the root key.
   void add_server(Host& host, trust::Role role, std::vector<std::string> directories);
   void assign(const Host& host, trust::ClientCredentials credentials);
 
-  // What a server starts with. With a blank disk it waits here until it is handed a token.
+  // Returns a server's trust options at startup. With an empty disk, first awaits a join token.
   Task<nodes::TrustOptions> options_for(Env& env, Host& host, bool founds);
 
   struct Server {
@@ -55,16 +55,16 @@ class Keyring {
     trust::Role role = trust::Role::kChunk;
     std::vector<std::string> directories;
     std::optional<trust::JoinToken> token{};
-    bool waits = false;      // for a token
-    bool unmounted = false;  // at its last start
+    bool waits = false;      // the server is waiting for a join token
+    bool unmounted = false;  // the disk was missing at the server's last start
     bool remounted = false;  // some earlier start was without its disk
-    // Something was done to it that can end its key, so it may be refused and given a new token.
+    // The server's key may have been invalidated, so it may be refused and given a new token.
     bool exposed = false;
   };
   std::map<std::string, Server>& servers() { return servers_; }
   const std::map<std::string, Server>& servers() const { return servers_; }
   void expose(const std::string& server);
-  // The cluster has its authority now, so new servers need tokens.
+  // Call once the cluster has a certificate authority: new servers then need join tokens.
   void begin_tokens() { issues_tokens_ = true; }
 
  private:
@@ -80,7 +80,7 @@ class Keyring {
   TrustHistory history_;
 };
 
-// What the server on this host holds in memory; null while it is down or has no certificate.
+// Returns the in-memory trust state of the host's server; null if it is down or uncertified.
 trust::Trust* certified_trust(Host& host);
 
 }  // namespace dogfs::sim

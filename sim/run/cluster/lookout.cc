@@ -13,7 +13,7 @@ namespace dogfs::sim {
 namespace {
 
 constexpr Duration kLookoutEvery = 100ms;
-// A look at all blocks takes long. Between these looks, only new damage to a disk causes one.
+// Scanning all blocks is slow. Between these periodic scans, only new disk damage triggers one.
 constexpr Duration kLookAtBlocksEvery = 5s;
 
 }  // namespace
@@ -64,7 +64,7 @@ void Lookout::check_ends() {
     violations_.add(Oracle::kCrash, "{} ended, and its disk gave it no reason", names[ends_seen_]);
 }
 
-// A log that goes on behind a failed sync has a hole, whether or not a restart comes to show it.
+// A log that is written after a failed sync has a hole, even if no restart reveals it.
 void Lookout::check_failed_syncs() {
   for (Host* host : cluster_.metadata())
     for (const std::string& path : host->disk_image().synced_after_failure())

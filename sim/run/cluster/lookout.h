@@ -1,8 +1,8 @@
 #pragma once
-// Lookout: looks at the servers ten times a simulated second, so that trouble which no client meets
-// at once bears the time at which it happened: a block with too few sound shards, a server that
-// ended without a reason, a log that goes on behind a failed sync. It causes no event and draws no
-// random number. Owned by the run; the cluster, the census and the violations outlive it.
+// Lookout: samples the servers ten times per simulated second, to timestamp problems that no client
+// notices at once: a block with too few intact shards, a server that exited without cause, a log
+// that is written after a failed sync. It causes no event and uses no random number. Owned by the
+// run; the constructor's arguments outlive it.
 
 #include <cstdint>
 #include <optional>
@@ -24,10 +24,10 @@ class Lookout {
  public:
   Lookout(Cluster& cluster, CensusTaker& census, Violations& violations);
 
-  // The last look, when the run has ended.
+  // Takes the final sample. Call when the run has ended.
   void finish();
-  // When too few shards of the file were left, or when a read first found the file as it is now,
-  // whichever was earlier.
+  // Returns when too few shards of the file were left, or when a read first found the file as it is
+  // now, whichever was earlier.
   std::optional<Instant> lost_at(const History& history, const std::string& path) const;
   const LossWatch& losses() const { return losses_; }
 
@@ -45,7 +45,7 @@ class Lookout {
   Instant blocks_seen_at_;
   uint64_t damage_seen_ = 0;
   size_t ends_seen_ = 0;
-  std::set<std::pair<std::string, std::string>> syncs_seen_;  // server and file
+  std::set<std::pair<std::string, std::string>> syncs_seen_;  // failed syncs, by server and file
 };
 
 }  // namespace dogfs::sim

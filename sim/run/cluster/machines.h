@@ -1,7 +1,7 @@
 #pragma once
 // Machines: where the clients of a run live, and how they reach their cluster. In the simulator
-// each is a host (cluster.h). Beside real servers each is a task of one process (tools/staging). So
-// the same loads and oracles serve both worlds. Outlives the loads; one thread.
+// each is a host (cluster.h). With real servers each is a task of one process (tools/staging). So
+// the same workloads and oracles serve both. Outlives the workloads; one thread.
 
 #include <cstdint>
 #include <functional>
@@ -22,20 +22,20 @@ class Machines : public RunClock {
   using Main = std::function<Task<>(Env&)>;
   enum class Part : uint8_t { kClient, kUser, kGateway, kMount };  // a user may have fewer rights
 
-  // A machine that faults may strike, not yet booted. Returns its name: "client-3", "mount-1".
+  // Adds an unbooted machine that faults may hit. Returns its name, such as "client-3".
   virtual std::string add(Part part, Main main) = 0;
-  // The same for a machine that no fault strikes.
+  // Adds an unbooted machine that is exempt from faults.
   virtual void add_checker(const std::string& name, Main main) = 0;
-  // Unless it runs.
+  // Boots the machine unless it is already running.
   virtual void boot(const std::string& name) = 0;
-  // The same from within a process.
+  // Like boot(), but safe to call from within a simulated process.
   virtual void boot_soon(const std::string& name) = 0;
 
   virtual Address gateway_address(const std::string& name) const = 0;
   virtual nodes::ClientOptions client_options() const = 0;
-  // A stream of the run's seed.
+  // Returns a random stream that is derived from the run's seed.
   virtual Random random(std::string_view domain, uint64_t number) const = 0;
-  // Null beside real servers.
+  // Returns the simulated cluster, or null when the servers are real.
   virtual Cluster* simulated() = 0;
 };
 

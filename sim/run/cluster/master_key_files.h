@@ -1,6 +1,7 @@
 #pragma once
 // MasterKeyFiles: the files from which the metadata servers of a run read their master keys, and
-// the keys that each running process has read. The files lie on no disk. Owned by the Cluster.
+// the keys that each running process has read. The files are not on the simulated disks. Owned by
+// the Cluster.
 
 #include <functional>
 #include <map>
@@ -13,20 +14,20 @@ class Host;
 
 class MasterKeyFiles {
  public:
-  // The operator's own copy, which always opens the ring. Servers have it, but for mishaps.
+  // The correct key file, which always decrypts the key ring. Servers have it unless replaced.
   std::string& right_text() { return right_text_; }
-  // This server's file has another text until restore(). An empty text stands for a lost file.
+  // Replaces the server's key file until restore(). An empty `text` models a lost file.
   void replace(const Host& server, std::string text);
   void restore();
 
-  // For the server's running process.
+  // Returns the server's key file, and records that its running process has read those keys.
   std::string read(Host& server);
   bool has(const Host& server, uint64_t master) const;
-  // The running process has read this key, at any time.
+  // Whether the server's running process has ever read this master key.
   bool has_read(Host& server, uint64_t master) const;
 
-  // Called when a process reads a wrong file and has never read the right one: it may hand its
-  // groups over.
+  // Called when a process reads a wrong key file and has never read the right one: it may give up
+  // the leadership of its groups.
   void on_keyless(std::function<void()> keyless) { keyless_ = std::move(keyless); }
 
  private:
@@ -39,7 +40,7 @@ class MasterKeyFiles {
   };
 
   std::string right_text_ = std::string(64, '7');
-  std::map<std::string, std::string> wrong_texts_;  // by host
+  std::map<std::string, std::string> wrong_texts_;  // replaced key files, by host
   std::map<std::string, Memory> memories_;
   std::function<void()> keyless_ = [] {};
 };

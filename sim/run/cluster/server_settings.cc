@@ -45,7 +45,7 @@ nodes::MetadataNodeOptions metadata_settings(const ClusterShape& shape) {
   options.repair.survey_every = 5s;
   options.report_every = 20s;
   options.groups.hibernate_after = 1s;
-  options.groups.gather_pulses_from = 6;  // so that randomised runs have both ways
+  options.groups.gather_pulses_from = 6;  // so that runs cover gathered and direct pulses
   options.raft.zeros_ahead_bytes = 2048;  // so that a light load, too, soon meets a full disk
   return options;
 }

@@ -1,5 +1,5 @@
 #pragma once
-// The settings of simulated servers: the product's defaults, and what a ClusterShape changes. With
+// The settings of simulated servers: the product's defaults, and a ClusterShape's overrides. With
 // product_shape() nothing is changed. Identities and addresses are left to the Cluster. Pure.
 
 #include "nodes/chunk/chunk_node.h"
@@ -8,7 +8,7 @@
 
 namespace dogfs::sim {
 
-// From the beginning of one pass to the next, with ClusterShape::scaled.
+// The interval between the starts of two scrub passes, with ClusterShape::scaled.
 inline constexpr Duration kScaledScrubEvery = 12s;
 
 nodes::MetadataNodeOptions metadata_settings(const ClusterShape& shape);

@@ -13,7 +13,7 @@ namespace dogfs::sim {
 
 struct ServerSite {
   std::string machine;
-  std::string zone;  // empty: the server names none
+  std::string zone;  // empty if the server declares no zone
 };
 
 // `number` counts from 1.

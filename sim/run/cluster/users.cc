@@ -9,7 +9,7 @@
 namespace dogfs::sim {
 namespace {
 
-// An attempt of unknown outcome may have done it before.
+// Treats kExists as success, since an earlier attempt of unknown outcome may have succeeded.
 template <class T>
 Result<void> made_by_now(const Result<T>& result) {
   if (result || result.error().is(Code::kExists)) return {};

@@ -16,8 +16,8 @@ class Client;
 
 namespace dogfs::sim {
 
-// With the key Keyring::credentials_of(name) and this access policy (JSON; empty: none). May be
-// repeated after any failure.
+// Creates a user with the key Keyring::credentials_of(name) and this access policy (JSON; empty:
+// none). May be retried after any failure.
 Task<Result<void>> create_user(Env& env, nodes::Client& root, std::string name, std::string policy);
 Task<> insist_on_user(Env& env, nodes::Client& root, std::string name, std::string policy);
 

@@ -16,7 +16,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Referrals travel in the same member of a command, and decide nothing.
+// Referrals also use Command::transaction, but decide no transaction.
 bool decides_transaction(const metadata::Command& command) {
   if (command.transaction.empty()) return false;
   const auto transaction = metadata::unpack<metadata::Transaction>(command.transaction);
@@ -45,7 +45,7 @@ AimedFaults::AimedFaults(RaftWatch& watch, const Cluster& cluster, Random random
   watch.on_commit([this](GroupId group, const raft::Entry& entry) { committed(group, entry); });
 }
 
-// --- Finding steps ---
+// Detection of the protocol steps that faults wait for.
 
 void AimedFaults::elected(const raft::Core& leader) {
   const GroupId group = leader.options().group;
@@ -92,7 +92,7 @@ void AimedFaults::committed(GroupId group, const raft::Entry& entry) {
   if (std::holds_alternative<metadata::ConfirmSplit>(*step)) take(FaultStep::kConfirmation, group);
 }
 
-// --- Releasing faults ---
+// Triggering of the waiting faults.
 
 bool AimedFaults::awaits(FaultStep step) const {
   return std::ranges::any_of(armed_,
@@ -121,7 +121,7 @@ std::string AimedFaults::leader_of(GroupId group) const {
   return found == watch_.groups().end() ? "" : found->second.leader.value_or("");
 }
 
-// In a move, only a voter that stays is chosen.
+// While a group moves, chooses only a voter that stays in the group.
 std::string AimedFaults::follower_of(GroupId group) {
   const auto before = moving_from_.find(group);
   std::vector<std::string> followers;

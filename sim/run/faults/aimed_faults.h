@@ -1,6 +1,6 @@
 #pragma once
 // AimedFaults: the faults that wait for a step of the metadata servers (Fault::after). It finds the
-// steps in the elections, log entries and configurations of all groups. A fault is released once,
+// steps in the elections, log entries and configurations of all groups. A fault is triggered once,
 // by the first of its steps. Owned by the Injector, which makes the fault happen.
 
 #include <algorithm>
@@ -29,24 +29,23 @@ class AimedFaults {
   // that a role like "step:leader" means at this step.
   using Release = std::function<void(const Fault&, FaultStep, std::string victim)>;
 
-  // `watch` and `cluster` outlive it.
+  // `watch` and `cluster` must outlive this object.
   AimedFaults(RaftWatch& watch, const Cluster& cluster, Random random, Release release);
   AimedFaults(const AimedFaults&) = delete;
   AimedFaults& operator=(const AimedFaults&) = delete;
 
-  // The fault outlives this.
-  // A repetition of a fault that still waits changes nothing.
+  // Makes `fault` wait for its step, unless it already waits. It must outlive this object.
   void arm(const Fault& fault) {
     if (std::ranges::count(armed_, &fault) == 0) armed_.push_back(&fault);
   }
-  // The leader of the group goes by another configuration than before.
+  // Call when the group's leader adopts another configuration.
   void reconfigured(GroupId group);
 
  private:
   struct Taken {
     FaultStep step;
     GroupId group;
-    GroupId coordinator;  // of a transaction; otherwise `group`
+    GroupId coordinator;  // the transaction's coordinator, if any; otherwise `group`
   };
 
   void elected(const raft::Core& leader);
@@ -64,7 +63,8 @@ class AimedFaults {
   Random random_;
   const Release release_;
   std::vector<const Fault*> armed_;
-  std::map<GroupId, std::vector<raft::Member>> moving_from_;  // while a configuration is joint
+  // Old voters of each joint configuration.
+  std::map<GroupId, std::vector<raft::Member>> moving_from_;
 };
 
 }  // namespace dogfs::sim

@@ -93,8 +93,8 @@ void draw_clock_steps(Random random, Scenario& scenario) {
   }
 }
 
-// The operator asks too early once, while the last server is still to come. The model of large
-// buckets knows only the upgrade of `groups.upgrade_at`.
+// The operator once requests the upgrade too early, while the last server has the old build. The
+// model of large buckets knows only the upgrade of `groups.upgrade_at`.
 void draw_rolling_upgrade(Random random, Scenario& scenario) {
   ClusterShape& shape = scenario.cluster;
   if (shape.version || shape.groups.upgrade_at || shape.groups.names > 0 || !random.chance(1, 6))

@@ -18,7 +18,7 @@ class VictimSetDraw {
   VictimSetDraw(Random random, Duration from, Scenario& scenario)
       : random_(random), from_(from), scenario_(scenario) {}
 
-  // The link is up and down for less than an election takes, or for longer.
+  // The link's up and down periods may be shorter or longer than an election.
   void flap_link() {
     Fault& fault = add(FaultKind::kPartition, random_.chance(2, 3) ? metadata() : chunk());
     if (random_.chance(1, 2)) fault.peer = random_.chance(1, 2) ? "metadata:all" : metadata();
@@ -27,7 +27,7 @@ class VictimSetDraw {
     fault.times = static_cast<uint32_t>(random_.between(3, 10));
     fault.times = static_cast<uint32_t>(times_of(fault, scenario_.faults_until).size());
   }
-  // As the servers of one rack would fail.
+  // Fails several servers together, as the loss of a rack would.
   void strike_list() {
     const std::string first = metadata();
     strike(list_of({first, chunk(), "chunk:any"}));
@@ -36,7 +36,7 @@ class VictimSetDraw {
     if (scenario_.cluster.zones > 0)
       strike(fmt::format("zone-{}", random_.between(1, scenario_.cluster.zones)));
   }
-  // The smaller site has no more servers than the budget lets go.
+  // The smaller site has no more servers than the fault budget allows to be down.
   void split_sites() {
     ClusterShape& shape = scenario_.cluster;
     shape.sites = {{"east", {}}, {"west", {}}};

@@ -7,7 +7,7 @@
 
 namespace dogfs::sim {
 
-// After the cluster and the workload are drawn. Faults come between `from` and `faults_until`.
+// Call after the cluster and workload are generated. Faults occur from `from` to `faults_until`.
 void draw_victim_sets(Random random, Duration from, Scenario& scenario);
 
 }  // namespace dogfs::sim

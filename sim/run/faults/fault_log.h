@@ -1,6 +1,7 @@
 #pragma once
 // FaultLog: when the faults of a scenario really began and ended, in the simulator or on real
-// servers. It sorts them into the windows of the table of service, and names those that missed.
+// servers. It sorts them into the windows of the service table, and names the faults without a
+// victim or an effect.
 
 #include <cstddef>
 #include <vector>
@@ -13,17 +14,17 @@ namespace dogfs::sim {
 
 class FaultLog {
  public:
-  // The scenario outlives this.
+  // `scenario` must outlive this object.
   explicit FaultLog(const Scenario& scenario) : scenario_(scenario) {}
 
-  // A fault of the scenario has struck one victim. Returns the number of the strike.
+  // Records that a fault hit one victim. Returns an id to pass as `strike`.
   size_t begin(const Fault& fault, Instant now);
-  // A strike that ends when it began is one of a moment. One that never ends lasts.
+  // Records a fault's end: its start time if it is instantaneous. Not called for a permanent fault.
   void end(size_t strike, Instant now) { strikes_.at(strike).time.until = now; }
   void had_no_effect(size_t strike) { strikes_.at(strike).effect = false; }
   bool empty() const { return strikes_.empty(); }
 
-  // Sets `faults` and `misses`.
+  // Fills in the record's `faults` and `misses`.
   void describe_in(ServiceRecord& record) const;
 
  private:

@@ -19,7 +19,7 @@ FaultWatch::FaultWatch(World& world, Injector& injector, const Scenario& scenari
   });
 }
 
-// The effect of a fault of one moment, such as a read of a rotten sector, may come at any time.
+// The effect of an instantaneous fault, such as a read of a corrupt sector, may come at any time.
 std::function<void()> FaultWatch::begin(const Fault& fault, const Host* victim, bool lasts) {
   if (log_.empty()) first_();
   const size_t strike = log_.begin(fault, world_.now());
@@ -55,7 +55,7 @@ std::optional<uint64_t> FaultWatch::effects(const Fault& fault, const Host* vict
   switch (fault.kind) {
     case FaultKind::kKill:
     case FaultKind::kPowerLoss:
-      // It waits for an operation on the disk.
+      // With an amount, the fault waits for a disk operation, which may never come.
       return fault.amount > 0 ? std::optional<uint64_t>(victim->up() ? 0 : 1) : std::nullopt;
     case FaultKind::kPartition: return network.pieces_held_back + network.connects_blocked;
     case FaultKind::kClog: return network.pieces_slowed;

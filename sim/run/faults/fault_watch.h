@@ -24,15 +24,15 @@ class FaultWatch {
              std::function<void()> first);
 
   bool any_fault_came() const { return !log_.empty(); }
-  // When the run is over.
+  // Completes and returns the fault log. Call when the run is over.
   const FaultLog& finish();
 
  private:
-  // A strike whose effect is not known yet.
+  // An injected fault whose effect is not known yet.
   struct Open {
     const Fault fault;
     const Host* victim;
-    std::optional<uint64_t> effects;  // when it began
+    std::optional<uint64_t> effects;  // the value of effects() when the fault began
   };
   std::function<void()> begin(const Fault& fault, const Host* victim, bool lasts);
   void close(size_t strike);

@@ -10,14 +10,14 @@
 
 namespace dogfs::sim {
 
-// Hosts by name.
+// The host names of a metadata group's leader and voters.
 struct GroupServers {
-  std::string leader;  // empty: none is known
+  std::string leader;  // empty if no leader is known
   std::vector<std::string> voters;
 };
 
-// "group:leader": the leader of any group. "group-2": that of the second. "group:majority": just
-// over half of the voters of the last. `groups` is in the order of slots. Empty: there is none.
+// Returns the hosts for a role, if any. "group:leader" is any group's leader, "group-2" the second
+// group's, and "group:majority" a bare majority of the last group. `groups` is in slot order.
 std::vector<std::string> group_victims(std::string_view role,
                                        const std::vector<GroupServers>& groups, Random& random);
 

@@ -1,7 +1,7 @@
 #pragma once
-// Hold-ups of a run: for up to half a minute leaders do not propose the deletions that they have
+// Injected stalls: for up to half a minute leaders do not propose the deletions that they have
 // decided on, chunk servers do not carry out their orders, or gateways do not delete the objects
-// that a lifecycle has chosen (core/env/hold_up.h). The other oracles judge what is deleted then.
+// that a lifecycle has chosen (core/env/hold_up.h). The other oracles check the delayed deletions.
 
 #include "core/base/time.h"
 #include "sim/check/floors.h"
@@ -10,7 +10,7 @@ namespace dogfs::sim {
 
 class Cluster;
 
-// Plans them, between now and `until`.
+// Schedules random stalls between now and `until`.
 void draw_hold_ups(const Cluster& cluster, Instant until);
 void count_hold_ups(const Cluster& cluster, Tally& tally);
 

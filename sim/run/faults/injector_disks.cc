@@ -17,9 +17,9 @@ namespace {
 // Where a metadata server keeps its write-ahead log.
 constexpr std::string_view kLogSegments = "wal/wal-";
 
-// Within which a server has filled its reserve again and its leader knows.
+// The time within which a server has refilled its reserved space and its leader knows that.
 constexpr Duration kSpaceIsNoticed = 5s;
-// Within which a server that nothing holds up has filled its reserve.
+// The time within which an unimpeded server has refilled its reserved space.
 constexpr Duration kReserveIsRefilled = 1s;
 constexpr Duration kLookAtRefill = 100ms;
 
@@ -30,8 +30,8 @@ bool serves_metadata(const Cluster& cluster, const Host& host) {
 }  // namespace
 
 // The machine restarts, and its server finds an empty mount point. Then the disk is mounted, and
-// the server started again. A metadata server votes on neither what it joined with meanwhile nor
-// what was on the disk, until the others have sent it the rest.
+// the server started again. A metadata server must not vote with either disk's state until it has
+// caught up with the others.
 Injector::End Injector::begin_without_disk(Host& host) {
   if (!host.up() || !host.mounted()) return {};
   if (serves_metadata(cluster_, host)) {
@@ -103,8 +103,8 @@ Injector::End Injector::begin_disk(const Fault& fault, Host& host) {
   return [this, &model] { model.stall_until(world_.now()); };
 }
 
-// One of them at most: a server without any disk is one that lost all, and that is
-// another fault. Nor one that nobody knows to be the server's yet.
+// Kills at most one disk of a server, since losing all disks is a different fault. Never kills a
+// disk that is not yet known to belong to the server.
 bool Injector::kill_disk(Host& host) {
   const auto directories = cluster_.data_directories();
   if (directories.size() < 2 || std::ranges::count(cluster_.chunk(), &host) == 0) return false;
@@ -118,8 +118,8 @@ bool Injector::kill_disk(Host& host) {
   return true;
 }
 
-// Of a metadata server it is the log that rots, and not its end: what is lost there cannot be told
-// from a torn write.
+// On a metadata server, corrupts the write-ahead log but not its tail, where damage would look like
+// a torn write.
 void Injector::spoil(const Fault& fault, Host& host) {
   const bool metadata = serves_metadata(cluster_, host);
   DiskImage& image = host.disk_image();
@@ -133,7 +133,7 @@ void Injector::spoil(const Fault& fault, Host& host) {
   tell_of_instant(fault, &host);
   if (metadata) ++injected_["log_damaged"];
   if (metadata) blank_ = &host;
-  // What cannot be read is never taken for a torn write: such a metadata server has to heal.
+  // An unreadable sector is never mistaken for a torn write, so a metadata server must recover.
   if (!metadata || fault.kind != FaultKind::kSectorErrors) cluster_.give_up(host);
   world_.trace().act(host.name(), "has {} spoiled sectors: {}", spoiled, fault_name(fault.kind));
 }

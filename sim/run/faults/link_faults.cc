@@ -18,7 +18,7 @@ std::function<void()> LinkFaults::begin(const Fault& fault, Host& host, std::vec
       active_.insert(active_.end(), {.kind = fault.kind, .amount = fault.amount, .ways = {}});
   const auto in = std::make_shared<Bottleneck>(Bottleneck{.bytes_per_second = fault.amount});
   const auto out = std::make_shared<Bottleneck>(*in);
-  // A change wakes connections, so its order must not depend on the hosts' places in memory.
+  // A change wakes connections, so its order must not depend on the hosts' memory addresses.
   std::vector<Way> ways;
   for (const Host* peer : peers) {
     if (fault.direction != Direction::kOut) active->ways[ways.emplace_back(peer, &host)] = in;

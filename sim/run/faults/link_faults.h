@@ -1,7 +1,7 @@
 #pragma once
-// LinkFaults: the faults under way that make links slow, lossy or narrow, or let them change bytes.
-// Where several meet on one link, the worst of each kind holds, and every limit of bandwidth. Owned
-// by the injector.
+// LinkFaults: the active faults that add latency, lose packets, limit bandwidth or corrupt bytes.
+// If several affect one link, the worst of each kind applies, and so does every bandwidth limit.
+// Owned by the injector.
 
 #include <functional>
 #include <list>
@@ -22,12 +22,12 @@ class LinkFaults {
  public:
   explicit LinkFaults(World& world) : world_(world) {}
 
-  // On the links between `host` and `peers`. The result ends the fault; it is empty if there is no
-  // such link.
+  // Applies the fault to the links between `host` and `peers`. Returns a function that ends the
+  // fault, or an empty function if there is no such link.
   std::function<void()> begin(const Fault& fault, Host& host, std::vector<Host*> peers);
 
  private:
-  using Way = std::pair<const Host*, const Host*>;  // from, to
+  using Way = std::pair<const Host*, const Host*>;  // one direction of a link: sender, receiver
   struct Active {
     FaultKind kind;
     uint64_t amount;

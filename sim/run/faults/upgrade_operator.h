@@ -24,14 +24,14 @@ class UpgradeOperator {
   UpgradeOperator(Cluster& cluster, const RaftWatch& watch, const Scenario& scenario)
       : cluster_(cluster), watch_(watch), scenario_(scenario) {}
 
-  // Stops the server; the result starts it again. It is empty if the server has that build already,
-  // or is down: that server finds the build when it starts.
+  // Stops the server to change its build, and returns a function that restarts it. The function is
+  // empty if the server has that build already, or is down and gets the build at its next start.
   std::function<void()> change_build(const Fault& fault, Host& host);
   void ask_for_upgrade();
   // Gives the newest build to each server that an upgrade may have left behind.
   void heal();
 
-  // Members of the root group that an upgrade has locked out although they never knew its version.
+  // Root group members that an upgrade locked out because their builds never knew the new version.
   const std::vector<std::string>& locked_out() const { return locked_out_; }
   void count(Tally& tally) const;
 

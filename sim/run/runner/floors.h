@@ -1,7 +1,6 @@
 #pragma once
-// The floors and ceilings of randomised runs (sim/check/floors.h): those of faults, servers and
-// drills, which stand here, and those that each workload brings.
-// Pure.
+// The coverage floors and ceilings of randomised runs (sim/check/floors.h). Those for faults,
+// servers and drills are defined here, and each workload adds its own. Pure.
 
 #include <cstdint>
 #include <map>
@@ -16,25 +15,25 @@ namespace dogfs::sim {
 
 std::span<const Floor> floors();
 
-// How many of `seeds` must meet the situation: the expected number less four standard deviations,
-// and at least one of kStretchSeeds.
+// How many of `seeds` must reach the floor's situation: the expected number less four standard
+// deviations, and at least one in kStretchSeeds.
 uint64_t seeds_demanded(const Floor& floor, uint64_t seeds);
 
 struct MissedFloor {
   Floor floor;
   uint64_t first_seed;
   uint64_t last_seed;
-  uint64_t reached;  // in seeds
+  uint64_t reached;  // the number of seeds that reached the situation
   uint64_t demanded;
 };
 std::string describe(const MissedFloor& missed);
 
-// The situations that each seed has met.
+// Records which of the floors' situations each seed has reached.
 class Coverage {
  public:
-  // In any order. The last tally of a seed counts.
+  // Seeds may be added in any order. A later tally for a seed replaces the earlier tally.
   void add(uint64_t seed, const Tally& tally);
-  // Judges all seeds together, and each stretch. Names a floor at most once.
+  // Checks all seeds together, and each range of seeds. Returns each missed floor at most once.
   std::vector<MissedFloor> missed_floors() const;
 
  private:
@@ -47,7 +46,7 @@ struct BrokenCeiling {
   uint64_t allowed;
 };
 
-// An oracle must seldom give up, or it is green for nothing. `tally` has the sums of the seeds.
+// Limits how often an oracle may give up and pass without checking. `tally` sums all seeds.
 std::span<const FigureCeiling> ceilings();
 std::vector<BrokenCeiling> above_ceilings(const Tally& tally, uint64_t seeds);
 

@@ -7,7 +7,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Some faults show only when the bug is planted, so a seed without promise is tried now and then.
+// Some faults show only when the bug is planted, so a seed with a zero score is tried now and then.
 constexpr uint64_t kWaitsForPromise = 4;
 
 uint64_t figure_in(const Tally& tally, std::string_view name) {

@@ -22,7 +22,7 @@ class SeedChoice {
 
   // `visits`: how often the run has reached the mutant's line. Seeds come in their order.
   void add(const RunResult& clean, uint64_t visits);
-  // Gives each seed once. While more seeds will come, it may give none and wait for a better seed.
+  // Returns each seed once. With `more_will_come`, may return nothing to await a better seed.
   std::optional<uint64_t> take(bool more_will_come);
 
  private:

@@ -31,7 +31,7 @@ bool names_a_server(std::string_view host) {
   return host.starts_with("meta-") || host.starts_with("chunk-");
 }
 
-// Absent unless the text is a number of up to six digits, and then the unit.
+// Parses a number of up to six digits followed by `unit`. Returns nothing for other text.
 std::optional<uint32_t> count_of_unit(std::string_view text, std::string_view unit) {
   uint32_t count = 0;
   const auto [rest, error] = std::from_chars(text.begin(), text.end(), count);

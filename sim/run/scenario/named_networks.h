@@ -16,18 +16,18 @@
 namespace dogfs::sim {
 
 struct NetworkShape {
-  uint64_t client_bits_per_second = 0;  // of each client's link, headers included; 0: no limit
-  uint64_t server_bits_per_second = 0;  // likewise
+  uint64_t client_bits_per_second = 0;  // per client link, headers included; 0: no limit
+  uint64_t server_bits_per_second = 0;  // per server link, headers included; 0: no limit
   Duration client_round_trip{};         // between a client and a server of its site
-  uint32_t sites = 1;                   // the hosts of each kind take turns among them
-  Duration site_round_trip{};           // more, between hosts of different sites
+  uint32_t sites = 1;                   // the hosts of each kind are assigned to sites round-robin
+  Duration site_round_trip{};           // added between hosts of different sites
   Duration queue = 50ms;                // a link drops packets that would wait for longer
 
-  // Hosts are named as in scenarios: "meta-2", "chunk-1". All others are clients.
+  // Returns the host's link rate. Any name unlike "meta-2" or "chunk-1" counts as a client.
   uint64_t bits_per_second(std::string_view host) const;
-  // From 0: "meta-2", "chunk-2" and "client-2" are in site 1.
+  // Returns the host's site, counted from 0: "meta-2", "chunk-2" and "client-2" are in site 1.
   uint32_t site_of(std::string_view host) const;
-  // Each way. Two clients of one site are beside each other.
+  // Returns the one-way latency between two hosts. It is zero between two clients of one site.
   Duration distance(std::string_view from, std::string_view to) const;
 
   bool operator==(const NetworkShape&) const = default;
@@ -38,15 +38,15 @@ struct NamedNetwork {
   NetworkShape shape;
 };
 
-// "data-centre", "office", "home-line", "long-haul" and "three-sites".
+// Returns "data-centre", "office", "home-line", "long-haul" and "three-sites".
 std::span<const NamedNetwork> named_networks();
 
-// "10Mbit", "2500kbit" or "1Gbit" for bits per second, and back. Any other text gives 0.
+// Format and parse bit rates like "10Mbit", "2500kbit" or "1Gbit". Other text parses as 0.
 std::string bit_rate_text(uint64_t bits_per_second);
 uint64_t bit_rate_of(std::string_view text);
 
-// A name, or the rate and the round trip of the clients' links, such as "10Mbit/40ms". kInvalid for
-// any other text.
+// Parses a network's name, or the rate and the round trip of the clients' links, such as
+// "10Mbit/40ms". Returns kInvalid for any other text.
 Result<NetworkShape> parse_network(std::string_view text);
 
 }  // namespace dogfs::sim

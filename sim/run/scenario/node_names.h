@@ -1,5 +1,5 @@
 #pragma once
-// Whether the nodes, roles, zones and sites that a scenario names exist, and which name was
+// Checks whether the nodes, roles, zones and sites that a scenario names exist, and which name was
 // probably meant when one does not. Pure.
 
 #include <optional>
@@ -10,11 +10,11 @@
 
 namespace dogfs::sim {
 
-// Of the victim or the peer of a fault; an empty one is sound. `path` is that of the fault.
+// Checks a fault's victim or peer; an empty name is valid. `path` is the fault's JSON path.
 std::optional<Mismatch> find_unknown_victim(const Scenario& scenario, const std::string& victim,
                                             const std::string& path);
 
-// Sites have different names, hold nodes that exist, and share none. Loads are in sites that exist.
+// Checks that sites have unique names and disjoint, existing nodes, and that loads' sites exist.
 std::optional<Mismatch> find_mistake_in_sites(const Scenario& scenario);
 
 }  // namespace dogfs::sim

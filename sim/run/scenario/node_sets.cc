@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view kZonePrefix = "zone-";
 constexpr std::string_view kGatewayPrefix = "gateway-";
 
-// 0 unless the name is the prefix and a number.
+// Returns the number that follows `prefix` in `name`, or 0 if the name has another form.
 uint32_t number_behind(std::string_view prefix, std::string_view name) {
   uint32_t number = 0;
   if (name.starts_with(prefix)) std::from_chars(name.begin() + prefix.size(), name.end(), number);
@@ -23,11 +23,11 @@ uint32_t number_behind(std::string_view prefix, std::string_view name) {
 
 struct ClientHost {
   std::string name;
-  std::string_view site;  // that its load names
-  uint32_t gateway = 0;   // its number, if it is a gateway
+  std::string_view site;  // the site that the client's workload names
+  uint32_t gateway = 0;   // the gateway's number; 0 if the host is not a gateway
 };
 
-// In the order in which the loads of a run add their machines (workloads/workloads.def).
+// Lists the client hosts in the order in which workloads add them (workloads/workloads.def).
 std::vector<ClientHost> clients_in_order(const Scenario& scenario) {
   std::vector<ClientHost> hosts;
   const auto add = [&hosts](uint32_t count, std::string_view site, bool gateways = false) {
@@ -42,7 +42,7 @@ std::vector<ClientHost> clients_in_order(const Scenario& scenario) {
   add(scenario.reading.clients + (scenario.reading.encrypted ? 1 : 0), scenario.reading.site);
   if (scenario.mixed.clients > 0) add(1, {}, true);
   add(2 * scenario.mixed.clients, {});
-  if (scenario.mounts.clients > 0) add(2, {});  // the visitor and its gateway
+  if (scenario.mounts.clients > 0) add(2, {});  // the unmounted client and its gateway
   return hosts;
 }
 
@@ -68,7 +68,7 @@ std::vector<std::string> members_of_name(const Scenario& scenario, const std::st
   const uint32_t gateway = number_behind(kGatewayPrefix, name);
   if (gateway == 0 && name != "gateway:all") return {name};
   if (scenario.objects.clients + scenario.mixed.clients == 0 && gateway > 0)
-    return {name};  // of Cluster::add_outside_gateway()
+    return {name};  // the host of Cluster::add_outside_gateway()
   for (ClientHost& client : clients_in_order(scenario))
     if (client.gateway > 0 && (gateway == 0 || client.gateway == gateway))
       hosts.push_back(std::move(client.name));

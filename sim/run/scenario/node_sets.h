@@ -1,7 +1,7 @@
 #pragma once
 // Sets of nodes that a scenario names at once: lists, zones and sites. Their nodes follow from the
-// scenario alone, so the simulator and the staging of real servers agree on them. Roles stay as
-// they are: only the moment of a fault tells who has a role. Pure.
+// scenario alone, so the simulator and the staging of real servers agree on them. Roles are
+// resolved only when a fault starts. Pure.
 
 #include <string>
 #include <string_view>
@@ -17,7 +17,7 @@ inline constexpr std::string_view kSitePrefix = "site:";
 std::string list_of(const std::vector<std::string>& names);
 std::vector<std::string> names_in(std::string_view list);
 
-// A list, a zone or a site. As the victim of a partition it is one side: its nodes stay connected.
+// Whether `victim` is a list, a zone or a site. In a partition, its nodes stay interconnected.
 bool is_node_set(std::string_view victim);
 
 // The hosts and roles that the victim stands for, each once, in the order in which they are named.
@@ -31,10 +31,10 @@ std::vector<std::string> client_hosts(const Scenario& scenario);
 struct DistantPair {
   std::string from, to;
 };
-// Each pair in both directions.
+// Returns all pairs of hosts in different sites, each in both directions.
 std::vector<DistantPair> distant_pairs(const Scenario& scenario);
 
-// The hosts "mount-1" and so on.
+// Returns the number of mount hosts, which are named "mount-1" and so on.
 uint32_t mount_count(const Scenario& scenario);
 
 }  // namespace dogfs::sim

@@ -1,7 +1,7 @@
 #pragma once
 // OperationLog: where workloads report the operations of their clients. The limits in `expect`, the
-// table of service and the page of a run are made from it. It causes no event and draws no random
-// number. Owned by the run, outlives the processes; one thread.
+// service table and the viewer's page of a run are made from it. It causes no event and uses no
+// random number. Owned by the run, outlives the processes; one thread.
 
 #include <cstddef>
 #include <string>
@@ -21,10 +21,10 @@ class Recording;
 class OperationLog {
  public:
   struct Call {
-    std::string client;     // its machine; empty for a checker, which is left out
+    std::string client;     // the client's host; empty for a checker, whose calls are omitted
     std::string_view kind;  // as Sample::kind
     bool changes = false;
-    std::string text;  // for the page: "fsync /bucket/table-1"
+    std::string text;  // the viewer's label, such as "fsync /bucket/table-1"
   };
 
   explicit OperationLog(const RunClock& clock) : clock_(clock) {}
@@ -33,7 +33,7 @@ class OperationLog {
   // but not measured.
   size_t begin(Call call);
   void end(size_t number, Sample::End how, std::string answer = {});
-  // These tell right answers, such as "not found", from failures of the cluster.
+  // These overloads distinguish valid errors, such as "not found", from failures of the cluster.
   void end(size_t number, const Error& error);
   void end(size_t number, int error_number);
   void leave_out(size_t number) { entries_.at(number).sample.client.clear(); }

@@ -36,23 +36,23 @@ struct Simulation {
   Injector& injector;
 };
 
-// Outlives the workloads.
+// The parts of a run that every workload can use. Outlives the workloads.
 struct RunContext {
   const Scenario& scenario;
   Machines& machines;
   Violations& violations;
   OperationLog& operations;
-  const Simulation* simulation = nullptr;  // null beside real servers
+  const Simulation* simulation = nullptr;  // null when the servers are real
 };
 
 struct RunEvidence {
   bool verified = false;  // every workload has finished verify()
   // Null for real servers with several groups, whose logs have no common order.
   const std::vector<CommittedCommand>* commands = nullptr;
-  const MergedLog* log = nullptr;  // null beside real servers
+  const MergedLog* log = nullptr;  // null when the servers are real
 };
 
-// The phases, in order. A run that hangs skips to judge().
+// The methods are a workload's phases, in order. A run that hangs skips to judge().
 class WorkloadRun {
  public:
   WorkloadRun() = default;
@@ -88,18 +88,19 @@ class WorkloadRun {
 };
 
 struct WorkloadKind {
-  std::string_view name;  // in messages: "the mounts"
+  std::string_view name;  // the name in messages, such as "the mounts"
   bool (*is_in)(const Scenario&) = nullptr;
   std::unique_ptr<WorkloadRun> (*make)(const RunContext&) = nullptr;
-  bool on_real_servers = false;                       // it works without RunContext::simulation
-  std::string_view verifies = "its files were read";  // completes "waited in vain until"
+  bool on_real_servers = false;  // the workload needs no RunContext::simulation
+  std::string_view verifies = "its files were read";  // follows "waited in vain until" on timeout
   Duration verified_within = 240s;
-  // Adds the workload to a randomised run, before security, groups and most faults are drawn. Fork
-  // the stream by a name of your own, so that other workloads keep their choices.
+  // Adds the workload to a randomised run, before security, groups and most faults are generated.
+  // Fork the stream by a name of your own, so that other workloads keep their choices.
   void (*draw)(const Random&, Scenario&) = nullptr;
   // Reshapes the finished randomised run, for a workload that displaces others on some seeds.
   void (*redraw)(uint64_t seed, Scenario&) = nullptr;
-  std::vector<std::string_view> figures = {};  // that every run reports, also without the workload
+  // Counters that even runs without the workload report.
+  std::vector<std::string_view> figures = {};
   std::vector<Floor> floors = {};
   std::vector<FigureCeiling> ceilings = {};
   std::vector<std::vector<Mutant>> mutants = {};

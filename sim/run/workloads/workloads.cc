@@ -9,7 +9,7 @@ namespace dogfs::sim {
 namespace {
 
 constexpr Duration kWorkloadStartsWithin = 30s;
-constexpr Duration kWorkloadEndsWithin = 60s;  // an operation's own limits are below that
+constexpr Duration kWorkloadEndsWithin = 60s;  // longer than any operation's own timeout
 
 }  // namespace
 
@@ -99,7 +99,7 @@ void Workloads::judge(const RunEvidence& evidence) {
                     *expect.write_gap_max, context_.violations);
 }
 
-// The figures of absent workloads are 0.
+// The counters of absent workloads are 0.
 void Workloads::count(Tally& tally) const {
   for (const WorkloadKind& kind : workload_kinds())
     for (const std::string_view figure : kind.figures) tally.emplace(figure, 0);

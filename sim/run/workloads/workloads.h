@@ -1,7 +1,7 @@
 #pragma once
-// Workloads: all workloads of one run, simulated or beside real servers. It turns their phases into
-// steps for the runner to wait for, and holds all their clients to the scenario's `expect`. Owned
-// by the run; the arguments of its constructor outlive it.
+// Workloads: all workloads of one run, simulated or with real servers. It turns their phases into
+// steps for the runner to wait for, and checks all their clients against the scenario's `expect`.
+// Owned by the run; the arguments of its constructor outlive it.
 
 #include <functional>
 #include <memory>
@@ -13,20 +13,20 @@
 
 namespace dogfs::sim {
 
-// Those of workloads.def, in its order.
+// Returns the workloads that workloads.def lists, in that order.
 const std::vector<WorkloadKind>& workload_kinds();
 
 class Workloads {
  public:
   // The runner calls `begin`, and then polls `is_over` for at most `limit`.
   struct Step {
-    std::string goal;  // completes "waited in vain until"
+    std::string goal;  // follows "waited in vain until" in the timeout message
     Duration limit;
     std::function<void()> begin;
     std::function<bool()> is_over;
   };
 
-  // `simulation` is null beside real servers.
+  // `simulation` is null when the servers are real.
   Workloads(const Scenario& scenario, Machines& machines, Violations& violations,
             const Simulation* simulation);
   Workloads(const Workloads&) = delete;
@@ -35,14 +35,14 @@ class Workloads {
   std::vector<Step> starting();
   void faults_begin() { tell_all(&WorkloadRun::faults_begin); }
   void faults_end() { tell_all(&WorkloadRun::faults_end); }
-  // Stops operators and clients before their time. `operations_min` is then not demanded.
+  // Stops operators and clients early. `operations_min` is then not checked.
   void cut_short();
   bool lack_operations() const;
   std::vector<Step> stopping();
   std::optional<Violation> unsettled() const;
   std::vector<Step> verifying();
 
-  // Each workload's oracles, then `operations_min` and `write_gap_max`.
+  // Runs each workload's oracles, then checks `operations_min` and `write_gap_max`.
   void judge(const RunEvidence& evidence);
   void count(Tally& tally) const;
   std::vector<Sample> samples() const;

@@ -17,14 +17,14 @@
 namespace dogfs::sim {
 namespace {
 
-// Leaders propose it on a timer, whatever clients do.
+// Leaders propose clock entries on a timer, whatever clients do.
 bool advances_the_clock(const raft::Entry& entry) {
   if (entry.kind != raft::EntryKind::kNormal) return false;
   const auto command = proto::decode_command(entry.payload.text());
   return command && std::holds_alternative<metadata::AdvanceTrash>(command->operation);
 }
 
-// Clients ask on a timer, and no operation waits for the answer.
+// Clients ask for the member list on a timer, and no operation waits for the answer.
 bool asks_for_members(const rpc::FrameHeader& header, std::string_view body) {
   proto::FindLeaderRequest request;
   return header.method == std::to_underlying(rpc::Method::kFindLeader) &&

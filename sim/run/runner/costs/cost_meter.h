@@ -18,21 +18,21 @@
 
 namespace dogfs::sim {
 
-// Since the cluster began. README.md defines them.
+// Totals of work since the cluster started. README.md defines each counter.
 struct WorkCounts {
   uint64_t trips = 0;
   uint64_t messages = 0;
   uint64_t entries = 0;
   uint64_t transactions = 0;
   metadata::RowCounts rows;
-  uint64_t chunk_bytes = 0;  // between the client and chunk servers; no column of the table
+  uint64_t chunk_bytes = 0;  // bytes between the client and chunk servers; not in the cost table
 };
 
 class CostMeter {
  public:
-  // For MetadataNodeOptions::rows_read.
+  // The counter to pass as MetadataNodeOptions::rows_read.
   metadata::RowCounts* rows_read() { return &counts_.rows; }
-  // Takes the hooks of the fabric and of `watch`.
+  // Starts counting. Takes over the callbacks of the simulated network and of `watch`.
   void attach(Cluster& cluster, RaftWatch& watch);
   const WorkCounts& counts() const { return counts_; }
 

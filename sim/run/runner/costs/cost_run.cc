@@ -19,9 +19,9 @@ namespace {
 constexpr uint64_t kCostSeed = 1;
 constexpr Duration kUntilClusterForms = 5s;
 constexpr Duration kUntilGroupsSettle = 300s;
-// Leaders are spread, and the groups that have split drop their rows.
+// Time for leaders to spread out, and for groups that have split to drop their moved rows.
 constexpr Duration kCalmAfterSplit = 15s;
-// The packs of the operations before are sealed and converted.
+// Time for the packs of earlier operations to be sealed and converted.
 constexpr Duration kUntilPacksRest = 45s;
 constexpr uint32_t kRestsUntilGoneMax = 100;
 
@@ -34,7 +34,7 @@ ClusterShape cost_cluster(const CostShape& costs) {
   return shape;
 }
 
-// No periodic survey of all blocks falls into the run.
+// Keeps the periodic scans of all blocks out of the run.
 Cluster::Tuning cost_tuning(CostMeter& meter) {
   return {.metadata = [&meter](nodes::MetadataNodeOptions& options) {
     options.repair.survey_every = options.report_every = std::chrono::hours(1);
@@ -82,7 +82,7 @@ class CostRun {
     co_await measure_mount(bench);
   }
 
-  // Last, since the first mount changes what the cluster keeps.
+  // Runs last, since the first mount changes which data the cluster keeps.
   Task<> measure_mount(Workbench bench) {
     auto served = co_await fill_for_mount(bench);
     co_await bench.env.sleep(kUntilPacksRest);
@@ -168,7 +168,7 @@ class CostRun {
       total[i] += spent[i] - idle_[i] * static_cast<double>(seconds.count());
   }
 
-  // The questions for the status are not counted.
+  // The status requests that poll for completion are not counted.
   Task<Result<void>> add_until_gone(Workbench bench, uint64_t files_left, Costs& total) {
     for (uint32_t rests = 0; rests < kRestsUntilGoneMax; ++rests) {
       CO_TRY(status, co_await bench.client.cluster_status());
@@ -183,9 +183,9 @@ class CostRun {
 
   const CostShape shape_;
   CostMeter meter_;
-  const RunOptions options_{};  // outlives the stage
+  const RunOptions options_{};  // must outlive `stage_`
   DrillStage stage_;
-  Costs idle_{};  // of a second
+  Costs idle_{};  // the costs of one idle second
   CountedCosts counted_;
 };
 

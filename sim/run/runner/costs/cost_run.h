@@ -16,13 +16,13 @@ namespace dogfs::sim {
 struct CostShape {
   uint32_t groups = 1;
   uint32_t scale = 1;                    // one of kDataScales
-  std::optional<uint32_t> version = {};  // of the cluster; absent: the newest
+  std::optional<uint32_t> version = {};  // the cluster version; absent for the newest
 };
 
-// By the name of the operation. An operation that fails has its error.
+// The costs of each operation by name, or the error if the operation failed.
 using CountedCosts = std::map<std::string, Result<Costs>, std::less<>>;
 
-// kCorrupt: the cluster could not be filled or split, or an oracle of Raft fired.
+// Returns kCorrupt if the cluster could not be filled or split, or a Raft oracle fired.
 Result<CountedCosts> count_costs(const CostShape& shape);
 
 }  // namespace dogfs::sim

@@ -12,13 +12,13 @@
 
 namespace dogfs::sim {
 
-// README.md defines them.
+// The columns of the cost table. README.md defines each cost.
 inline constexpr std::array<std::string_view, 5> kCostNames = {"trips", "messages", "entries",
                                                                "transactions", "rows"};
-// Of one operation, in the order of kCostNames.
+// The costs of one operation, in the order of kCostNames.
 using Costs = std::array<double, kCostNames.size()>;
 
-// The table has a set of columns for each of these multiples of the small data.
+// The table has a set of columns for each of these multiples of the base data set.
 inline constexpr std::array<uint32_t, 2> kDataScales = {1, 100};
 
 struct CostRow {
@@ -28,7 +28,7 @@ struct CostRow {
 };
 using CostTable = std::vector<CostRow>;
 
-// kInvalid names the first line that is neither a row, a comment nor empty.
+// Returns kInvalid for the first line that is not a row, a comment or empty.
 Result<CostTable> parse_cost_table(std::string_view text);
 std::string cost_line(const CostRow& row);
 // The table of ceilings.txt.
@@ -48,7 +48,7 @@ struct RequestRow {
 std::string request_line(const RequestRow& row);
 std::vector<RequestRow> request_ceilings();
 
-// "entries 6 > 0" for each count above its ceiling.
+// Returns text like "entries 6 > 0" for each count above its ceiling.
 std::vector<std::string> excesses(const Costs& counts, const Costs& ceilings,
                                   const CostNames& names = kCostNames);
 

@@ -15,7 +15,7 @@ namespace {
 
 using WorkDone = Task<Result<void>>;
 
-// The small data. Each bucket with folders has one more folder, of kFolderKeys.
+// The base data set. Each bucket with folders has one more folder, of kFolderKeys.
 constexpr uint32_t kFlatKeys = 30;
 constexpr uint32_t kFolders = 10;
 constexpr uint32_t kKeysPerFolder = 3;

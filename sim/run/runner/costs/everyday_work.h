@@ -20,26 +20,27 @@ struct WorkCounts;
 struct Workbench {
   Env& env;
   nodes::Client& client;
-  uint32_t scale;  // the multiple of the small data
-  // For the operations of mount_work.h.
+  uint32_t scale;  // the multiple of the base data set
+  // Only the operations of mount_work.h need these two members.
   posix::Kernel* kernel = nullptr;
   const WorkCounts* counts = nullptr;
 };
 
 struct EverydayOperation {
-  // No number comes twice.
+  // Runs the operation once. Each call gets a different `number`.
   using Run = Task<Result<void>> (*)(Workbench, uint32_t number);
 
   std::string_view name;
   Run run;
-  uint32_t times = 8;  // that are counted
+  uint32_t times = 8;  // the number of measured runs
   uint32_t at_once = 1;
-  Run prepare = nullptr;  // is called for each number beforehand, and not counted
-  // It runs once, without a warm-up, and is over when so many files, times the scale, are gone.
+  Run prepare = nullptr;  // called for each number beforehand, and not measured
+  // If not 0, the operation runs once, without a warm-up, and is over when this many files, times
+  // the scale, are gone.
   uint32_t removes_files = 0;
 };
 
-// In the order in which they must run: some use the files of earlier operations.
+// Returns the operations in their required order: some use the files of earlier operations.
 std::span<const EverydayOperation> everyday_operations();
 
 Task<Result<void>> fill_before_split(Workbench bench);
@@ -50,7 +51,7 @@ struct Repetition {
   uint32_t times = 0;
   uint32_t at_once = 1;
 };
-// Stops at the first error.
+// Calls `run` for each number of the repetition. Stops at the first error.
 Task<Result<void>> repeat(Workbench bench, EverydayOperation::Run run, Repetition numbers);
 
 }  // namespace dogfs::sim

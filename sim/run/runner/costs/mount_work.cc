@@ -18,8 +18,8 @@ using Called = posix::SystemCall<>;
 using Succeeded = mount::Outcome<>;
 
 constexpr uint32_t kCalls = 32;
-constexpr uint32_t kListedFiles = 10;  // of the small data
-// The small data have so many pieces in the large file, too far apart to be merged.
+constexpr uint32_t kListedFiles = 10;  // in the base data set
+// The large file's pieces in the base data set. They are too far apart to be merged.
 constexpr uint32_t kPieces = 30;
 constexpr uint64_t kPieceEvery = 1 << 20;
 constexpr uint64_t kPageBytes = 4 << 10;
@@ -55,7 +55,7 @@ Called stat(Kernel* kernel, Workbench, uint32_t i) {
   co_return expect(found.length == kUntarredBytes);
 }
 
-// A listing brings the attributes.
+// A listing also returns the attributes, so later stat calls need no request.
 Called list_with_attributes(Kernel* kernel, Workbench bench, uint32_t) {
   kernel->shrink();
   CO_TRY(directory, co_await kernel->look_up(kernel->root(), "listed"));
@@ -132,7 +132,7 @@ Called change_xattr(Kernel* kernel, Workbench, uint32_t i) {
   co_return co_await kernel->file_system().set_xattr(node->number, "user.note", "1", {});
 }
 
-// With the claim that the lock needs, and its end.
+// The cost includes taking and releasing the lease that the lock needs.
 Called lock_and_unlock(Kernel* kernel, Workbench, uint32_t i) {
   CO_TRY(file, co_await open(kernel, numbered("file", i), kUpdates));
   CO_TRY_VOID(co_await kernel->lock(file, {.type = metadata::LockType::kExclusive}, 0s));

@@ -8,9 +8,9 @@
 
 namespace dogfs::sim {
 
-// As everyday_operations(). They need Workbench::kernel, on the bucket that fill_for_mount() makes.
+// Like everyday_operations(). Needs Workbench::kernel, mounted on fill_for_mount()'s bucket.
 std::span<const EverydayOperation> mount_operations();
-// For a mount with MountOptions::keep_for. They run first, while no removed file lingers.
+// Operations for a mount with MountOptions::keep_for. They run first, before any file is removed.
 std::span<const EverydayOperation> cached_mount_operations();
 
 inline constexpr const char* kCostMountPath = "/mounted/work";

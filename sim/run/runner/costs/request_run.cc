@@ -33,7 +33,7 @@ constexpr size_t kCountedRounds = 3;
 enum WorkingPart : uint8_t { kClientPart, kMetadataPart, kChunkPart };
 using WorkByPart = std::array<Costs, kWorkingParts.size()>;
 
-// With the product's own sizes.
+// Returns a cluster shape with the product's default sizes.
 ClusterShape request_cluster(bool as_user) {
   ClusterShape shape;
   if (as_user) shape.security = Security::kRequired;
@@ -106,7 +106,7 @@ class RequestRun {
 
   Task<Result<void>> count(Env& env, SingleRequests::Kind kind,
                            std::function<Task<Result<void>>()> repeat) {
-    CO_TRY_VOID(co_await repeat());  // connections and shard files are opened
+    CO_TRY_VOID(co_await repeat());  // a warm-up, which opens connections and shard files
     co_await env.sleep(kIdleFor);
     work_ = {};
     co_await env.sleep(kIdleFor);
@@ -122,7 +122,7 @@ class RequestRun {
     co_return Result<void>();
   }
 
-  // The gateway takes the client's part. It starts last, so that it disturbs no other row.
+  // The gateway is counted as the client. It starts last, so that it affects no other measurement.
   bool count_gateway() {
     Host& host = stage_.cluster().add_gateway();
     parts_.erase(stage_.world().host("operator").id());
@@ -182,7 +182,7 @@ class RequestRun {
     }
   }
 
-  const RunOptions options_{};             // outlives the stage
+  const RunOptions options_{};             // must outlive `stage_`
   std::map<uint32_t, WorkingPart> parts_;  // by host
   ThreadWork seen_ = thread_work;
   WorkByPart work_{};

@@ -9,8 +9,8 @@
 
 namespace dogfs::sim {
 
-// A row for each request and each of kWorkingParts. kCorrupt: a request failed, or its answer was
-// wrong.
+// Returns a row for each request and each of kWorkingParts. Returns kCorrupt if a request failed,
+// or its answer was wrong.
 Result<std::vector<RequestRow>> count_request_work();
 
 }  // namespace dogfs::sim

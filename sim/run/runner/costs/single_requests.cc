@@ -33,7 +33,7 @@ constexpr std::array<SingleRequests::Kind, 11> kRequestKinds{{
 constexpr SingleRequests::Kind kUserGet{"user-get-4k", RequestAct::kGetEach, "/opened/inline-",
                                         kInlineFileBytes};
 
-// These two copy nothing.
+// This source and the sink below copy no bytes.
 class SlicingSource final : public nodes::ByteSource {
  public:
   explicit SlicingSource(Buffer bytes) : left_(std::move(bytes)) {}

@@ -22,20 +22,20 @@ class SingleRequests {
   struct Kind {
     std::string_view name;
     Act act;
-    std::string_view path;  // of kPut and kGetEach: the beginning of the names
+    std::string_view path;  // for kPut and kGetEach, the prefix of the names
     uint64_t bytes = 0;
     uint32_t times = 100;
-    uint32_t mebibytes = 1;  // a large transfer is counted for each MiB
+    uint32_t mebibytes = 1;  // a large transfer's work is reported per MiB
   };
   static std::span<const Kind> kinds();
-  // Those of a user in a secure cluster.
+  // The requests that are measured for an ordinary user in a secure cluster.
   static std::span<const Kind> user_kinds();
 
   explicit SingleRequests(nodes::Client& client) : client_(client) {}
 
   Task<Result<void>> prepare();
   Task<Result<void>> prepare_for_user();
-  // One request after the other, as often as the kind says.
+  // Sends the request `kind.times` times, sequentially.
   Task<Result<void>> repeat(Kind kind);
 
  private:

@@ -15,8 +15,8 @@
 namespace dogfs::sim {
 namespace {
 
-// The ceiling of a phase is the sum of these, and of its own rows for each block.
-constexpr uint64_t kIdleRowsPerSecond = 20;  // of each group, with one question for the status
+// A phase's row ceiling is the sum of these allowances, plus the phase's own rows per block.
+constexpr uint64_t kIdleRowsPerSecond = 20;  // per group, including one status request
 constexpr uint64_t kRowsPerBlockAndElection = 9;
 
 constexpr uint64_t kBlocksOfHollowFile = 200;
@@ -37,7 +37,7 @@ ClusterShape with_long_waits(ClusterShape shape) {
   return shape;
 }
 
-// A shard report would find the hollow files lost.
+// Delays shard reports, which would report the drill's files as lost: they have no real shards.
 Cluster::Tuning backlog_tuning(uint64_t rows_per_turn) {
   return {.metadata = [rows_per_turn](nodes::MetadataNodeOptions& options) {
     options.report_every = std::chrono::hours(1);
@@ -172,13 +172,13 @@ class BacklogDrill {
 
   const BacklogShape shape_;
   DrillStage stage_;
-  uint64_t garbage_bytes_ = 0;  // before any was deleted
+  uint64_t garbage_bytes_ = 0;  // the total before any garbage was deleted
   std::vector<BackgroundCosts::Phase> phases_;
 };
 
 }  // namespace
 
-// A small budget lets a small backlog stand for a large backlog.
+// A small row budget lets a small backlog stand for a large backlog.
 RunResult run_backlog_drill(uint64_t seed, const RunOptions& options) {
   Random random = Random(seed).fork("backlog drill");
   const BacklogShape shape{.cluster = draw_drill_shape(random, false),

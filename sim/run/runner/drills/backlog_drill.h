@@ -1,7 +1,7 @@
 #pragma once
-// The drill of backlogs (drill.h) as a table of costs: the rows that the metadata servers visit
-// outside log entries, in each phase of a mass removal. A phase in which things only wait has the
-// same ceiling at any size. The result is a function of the number of blocks.
+// The backlog drill (drill.h) as a table of costs: the rows that the metadata servers visit outside
+// log entries, in each phase of a mass removal. A phase that only waits has the same ceiling at any
+// size. The result is a function of the number of blocks.
 
 #include <array>
 #include <cstdint>
@@ -24,7 +24,7 @@ struct BackgroundCosts {
     uint64_t longest_turn_max = 0;
   };
   std::vector<Phase> phases;
-  std::vector<Violation> violations;  // counts above their ceilings are among these
+  std::vector<Violation> violations;  // includes the counts that exceed their ceilings
 };
 
 BackgroundCosts count_background_costs(uint64_t blocks);

@@ -17,7 +17,7 @@
 namespace dogfs::sim {
 namespace {
 
-// A day is a second. The rules outlast the wrong clocks.
+// A lifecycle day lasts one second here. No object is due until the clocks are right again.
 constexpr int kDrilledLifeSeconds = 45;
 constexpr Duration kSweptWithin = 2500ms;
 
@@ -153,7 +153,7 @@ class ClockDrill {
 
   Task<Result<void>> check_kept(Desk desk) {
     co_await desk.env.sleep(kSweptWithin);
-    CO_TRY(time, co_await desk.client.cluster_time());  // by which backups are pruned
+    CO_TRY(time, co_await desk.client.cluster_time());  // backups are pruned by this time
     if (const int64_t ahead = time.trusted.seconds() - true_seconds(); ahead > 2)
       co_return fail(Code::kInvalid, "the trusted time is {} s ahead", ahead);
     CO_TRY(expiring, co_await count_expiring(desk));

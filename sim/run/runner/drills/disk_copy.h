@@ -1,6 +1,6 @@
 #pragma once
-// DiskCopy: what a simulated disk holds durably at one moment, as a snapshot of its machine would
-// keep it. A value.
+// DiskCopy: the durable contents of a simulated disk at one moment, as a snapshot of its machine
+// would keep them. A value.
 
 #include <map>
 #include <string>
@@ -16,13 +16,13 @@ class DiskCopy {
  public:
   explicit DiskCopy(const DiskImage& image);
 
-  // All that lies in the directory.
+  // Removes the directory's contents from the copy.
   void forget(std::string_view directory);
   // Switches the host off, and gives it a new disk with this content.
   void restore_to(Host& host) const;
 
  private:
-  std::vector<std::string> directories_;  // each behind its parent; "" first
+  std::vector<std::string> directories_;  // parents before their children; "" first
   std::map<std::string, std::string> files_;
 };
 

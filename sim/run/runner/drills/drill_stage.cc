@@ -16,8 +16,8 @@ namespace {
 
 constexpr Duration kStepLimit = 600s;
 constexpr Duration kWholeWithin = 120s;
-constexpr Duration kPollEvery = 50ms;     // sooner than any heartbeat
-constexpr Duration kBetweenPuts = 600ms;  // a heartbeat tells of the room that is left
+constexpr Duration kPollEvery = 50ms;     // shorter than any heartbeat interval
+constexpr Duration kBetweenPuts = 600ms;  // lets a heartbeat report the remaining free space
 constexpr Duration kReadAgainEvery = 2s;
 constexpr int kReadsMax = 10;  // an open log has to be sealed first when its primary is away
 constexpr const char* kRecordsFile = "/records";
@@ -104,7 +104,7 @@ DrillStage::DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raf
   trust_.set_up();
 }
 
-// Frames refer to the stage, and die before it.
+// Coroutine frames refer to this object, so they are destroyed first.
 DrillStage::~DrillStage() {
   for (const auto& host : world_.hosts()) host->destroy();
 }

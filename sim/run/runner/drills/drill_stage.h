@@ -1,7 +1,7 @@
 #pragma once
-// DrillStage: the world of a drill (drill.h), and the steps that drills share. Each step is one
-// process of an operator, and the world runs until it has ended. A step that fails adds a violation
-// and returns false.
+// DrillStage: the simulation for a drill (drill.h), and the steps that drills share. Each step is
+// one process of an operator, and the simulation runs until it has ended. A step that fails adds a
+// violation and returns false.
 
 #include <functional>
 #include <map>
@@ -18,12 +18,12 @@
 
 namespace dogfs::sim {
 
-// The settings that drills have in common; the policy needs `chunk` servers.
+// Generates the settings that all drills share. The storage policy needs `chunk` servers.
 ClusterShape draw_drill_shape(Random& random, bool secure);
 
 class DrillStage {
  public:
-  // Without `judges_raft` the oracles of Raft are not heard: a rollback breaks their promises.
+  // If `judges_raft` is false, Raft violations are ignored, since a rollback causes them.
   DrillStage(uint64_t seed, const ClusterShape& shape, bool judges_raft, const RunOptions& options,
              const Cluster::Tuning& tuning = {});
   ~DrillStage();
@@ -42,16 +42,16 @@ class DrillStage {
     shadow_.follow();
     return shadow_.commands();
   }
-  // What was acknowledged, by path.
+  // The contents of all acknowledged files, by path.
   std::map<std::string, std::string>& files() { return files_; }
 
   bool perform(std::string_view what, DeskWork work);
-  // The same for work whose error is a violation of that oracle.
+  // Like perform(), but reports an error from `work` as a violation of `oracle`.
   bool demand(Oracle oracle, std::string_view what, std::function<Task<Result<void>>(Desk)> work);
-  // As `dogfs status --wait healthy`.
+  // Waits for full redundancy, like `dogfs status --wait healthy`.
   bool await_whole();
-  // Files with blocks of their own; with `logs` also a small one and a record, which lie in append
-  // logs. The status has no objection, so each has to succeed.
+  // Stores files with their own blocks. With `logs`, also stores a small file and a record, which
+  // go to append logs. The status is healthy, so every write must succeed.
   bool store(uint32_t large_files, bool logs);
   bool read_everything();
 

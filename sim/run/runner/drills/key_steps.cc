@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration kKeysSettleWithin = 40s;
 
-// Whether the state of trust of some metadata server comes to satisfy `holds`.
+// Waits until some metadata server's trust state satisfies `holds`. Returns false on timeout.
 bool trust_comes_to(DrillStage& stage, const std::function<bool(const trust::Trust&)>& holds) {
   const Instant deadline = stage.world().now() + kKeysSettleWithin;
   for (; stage.world().now() < deadline; stage.world().run_for(100ms))

@@ -9,10 +9,10 @@
 
 namespace dogfs::sim {
 
-// Of a server that runs in a secure cluster.
+// Returns the server's key, or nothing unless the server is running in a secure cluster.
 std::optional<crypto::Key> key_in_use(Host& server);
 
-// The key lies on a disk that has left the cluster, so it must soon be worthless.
+// Waits for `key` to become invalid, as it must once its disk has left the cluster.
 bool await_end_of_key(DrillStage& stage, const std::optional<crypto::Key>& key);
 
 // Restarts a chunk server with a disk that lacks the key, as a disk does that was just added.

@@ -106,7 +106,7 @@ class LargeDiskDrill {
     return stage_.await_whole();
   }
 
-  // One read for each waiting shard, and one for each batch, which is at least half full.
+  // A start may read each unbatched shard once, and each batch (at least half full) once.
   bool starts_cheaply() {
     stage_.world().run_for(5s);
     if (flat_files() >= kDrilledBatchShards)

@@ -1,4 +1,4 @@
-// The drill of groups on machines and in zones (../operations/drill.h).
+// The drill of groups on machines and in zones (drill.h).
 #include <algorithm>
 #include <iterator>
 #include <set>

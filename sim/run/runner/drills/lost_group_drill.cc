@@ -1,4 +1,4 @@
-// The drill in which one of four groups loses its quorum (../operations/drill.h).
+// The drill in which one of four groups loses its quorum (drill.h).
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -21,14 +21,14 @@ namespace dogfs::sim {
 namespace {
 
 constexpr uint32_t kDrillGroups = 4;
-constexpr uint32_t kDrillServers = 5;  // the root group keeps three of them
+constexpr uint32_t kDrillServers = 5;  // three servers of the root group survive
 constexpr uint32_t kFoldersMax = 200;
 constexpr Duration kCallerLimit = 4s;
 constexpr const char* kObjectPutWords = "a put of an object";
 constexpr Duration kLateBy = 500ms;  // a step that begins late still gets a chance
 constexpr Duration kHealthyFor = 1500ms;
 constexpr Duration kMeasuredFor = 4500ms;
-// For elections, and until the client has forgotten its failures: callers then wait in earnest.
+// Time for elections, and for the client to forget its failures and stop failing fast.
 constexpr Duration kUntilSettled = 12s;
 constexpr Duration kKeyCacheEnds = 1100ms;
 constexpr Duration kGuestAsksEvery = 1s;
@@ -124,7 +124,7 @@ class LostGroupDrill {
 
   // --- The cluster ---
 
-  // The lost group lies on the last three servers, and all others but the root on the first three.
+  // The lost group is on the last three servers, and all others but the root on the first three.
   Task<Result<nodes::GroupsView>> spread_groups(Desk desk) {
     nodes::GroupsChange change;
     change.action = nodes::GroupsChange::Action::kSplit;
@@ -231,7 +231,7 @@ class LostGroupDrill {
     const auto start_errand = [&](std::string what, Errand errand) {
       start(std::move(what), run_errand(desk, front.objects, errand, lost_folder_, "never"));
     };
-    // A crowd fills the room of the session in that group.
+    // Sometimes sends enough puts to fill the session's request limit in the lost group.
     const size_t puts = random_.chance(1, 2) ? limits::kClientRequestsMax + 2 : 1;
     for (size_t i = 0; i < puts; ++i) start_errand("a put", Errand::kInlinePut);
     start_errand(kObjectPutWords, Errand::kObjectPut);
@@ -255,7 +255,7 @@ class LostGroupDrill {
     ++stage_.tally()["drill_waiters_judged"];
     if (!done && waited <= kCallerLimit + kLateBy) {
       const Error& error = done.error();
-      // An error of S3 has no reason, so only its words name the group.
+      // An S3 error has no reason code, so only its message names the group.
       const bool has_reason =
           what == kObjectPutWords || (nodes::lacks_group(error) && error.group == lost_.value);
       if (has_reason && error.message.contains(fmt::format("metadata group {}", lost_))) co_return;
@@ -340,9 +340,9 @@ class LostGroupDrill {
   GroupId lost_;
   std::string lost_folder_;
   std::vector<std::string> sound_folders_;
-  Host* guest_host_ = nullptr;  // in a secure cluster
+  Host* guest_host_ = nullptr;  // null unless the cluster is secure
   std::optional<Instant> guest_refused_from_;
-  // Its servers hear of the guest's end from the root group, a moment after they have started.
+  // The lost group's servers learn that the guest is disabled shortly after they restart.
   std::optional<Instant> lost_group_refuses_from_;
 };
 

@@ -15,13 +15,13 @@ using ServersAction = nodes::GroupAdmin::ServersAction;
 constexpr int kMaintenanceSteps = 4;
 constexpr uint32_t kFirstFiles = 12;
 constexpr uint64_t kSmallDiskBytes = 300'000;  // a third of what each other server holds
-// A server is dead after 15 s. Other blocks wait for it ten minutes longer.
+// A server counts as dead after 15 s. Repairs that are not urgent wait ten minutes longer.
 constexpr Duration kUrgentRepairedWithin = 25s;
 constexpr Duration kDrainedWithin = 120s;
 
 struct MaintenanceShape {
   ClusterShape cluster;
-  bool small_server = false;  // chunk-2, alone in its zone: by zones it gets a shard of every block
+  bool small_server = false;  // chunk-2 is small and alone in its zone, so every block wants it
 };
 
 MaintenanceShape draw_maintenance_shape(Random& random, bool secure) {
@@ -52,7 +52,7 @@ class MaintenanceDrill {
       small_->disk_image().set_capacity(kSmallDiskBytes);
     }
     stage_.cluster().start();
-    stage_.world().run_for(5s);  // all have joined
+    stage_.world().run_for(5s);  // until all servers have joined
     bool goes_on = stage_.await_whole() && stage_.store(kFirstFiles, false) &&
                    start_with_keyless_disk(stage_, *servers_.front());
     for (int i = 0; goes_on && i < kMaintenanceSteps; ++i)
@@ -88,12 +88,12 @@ class MaintenanceDrill {
     }
     host.boot();
     ++stage_.tally()["drill_disks_replaced"];
-    // The status is asked first, since it must not be green too early.
+    // The status is asked first, since it must not report health too early.
     return directories.size() == 1 || !key ||
            (stage_.await_whole() && await_end_of_key(stage_, key));
   }
 
-  // One after the other, for as long as ok-to-stop says yes.
+  // Stops servers one after the other, for as long as ok-to-stop allows.
   bool stop_servers() {
     std::vector<Host*> stopped;
     for (int asked = 0; asked < 4; ++asked) {
@@ -133,7 +133,7 @@ class MaintenanceDrill {
                           stage_.violations());
   }
 
-  // The server is taken away on the word of the drain.
+  // Removes the server as soon as the drain reports it empty.
   bool drain(Host& host) {
     bool empty = false;
     if (!stage_.perform("drains " + host.name(),
@@ -169,7 +169,7 @@ class MaintenanceDrill {
   }
 
   Task<> remove(Desk desk, std::string server) {
-    co_await desk.env.sleep(3s);  // until the leader misses it
+    co_await desk.env.sleep(3s);  // until the leader notices that the server is down
     const std::vector<std::string> servers{server};
     const auto removed = co_await desk.admin.change_servers(servers, ServersAction::kRemove);
     if (!removed)
@@ -180,7 +180,7 @@ class MaintenanceDrill {
   Random random_;
   const MaintenanceShape shape_;
   DrillStage stage_;
-  std::vector<Host*> servers_;  // that were not removed
+  std::vector<Host*> servers_;  // the servers that were not removed
   Host* small_ = nullptr;
 };
 

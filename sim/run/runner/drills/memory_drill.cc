@@ -64,7 +64,7 @@ class MemoryDrill {
     return fail(Code::kTooLarge, "the rows take {} of {} bytes", bytes, kDrilledMemoryBytes);
   }
 
-  // They would not fit inline, and none may be refused.
+  // Together these files would not fit in memory inline, yet no put may be refused.
   Task<Result<void>> store_tiny_files(Desk desk) {
     if (random_.chance(1, 3)) {
       nodes::GroupsChange change;
@@ -85,7 +85,7 @@ class MemoryDrill {
     co_return check_within_limit();
   }
 
-  // Labels cannot leave the memory.
+  // Unlike inline data, a file's labels cannot be moved out of memory.
   Task<Result<void>> add_labelled_file(Desk desk) {
     co_await desk.env.sleep(kBetweenGrowth);
     nodes::MemorySource nothing{std::string()};
@@ -96,7 +96,7 @@ class MemoryDrill {
     co_return Result<void>();
   }
 
-  // Until the refusal lasts, since inline files move out meanwhile.
+  // Adds files until puts are refused repeatedly, since inline files leave memory meanwhile.
   Task<Result<void>> fill(Desk desk) {
     for (int refusals = 0; refusals < 3 && puts_ < 2 * kFilesBeyondMemory;) {
       const auto added = co_await add_labelled_file(desk);
@@ -120,7 +120,7 @@ class MemoryDrill {
 
   Random random_;
   DrillStage stage_;
-  CensusTaker census_;  // joins the states of the groups
+  CensusTaker census_;  // provides the merged state of all groups
   size_t puts_ = 0;
 };
 

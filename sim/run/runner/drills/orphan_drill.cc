@@ -21,10 +21,10 @@ namespace dogfs::sim {
 namespace {
 
 constexpr uint32_t kOrphanDrillFiles = 10;
-constexpr Duration kUntilGivenUp = 25s;  // dead, rebuilt elsewhere, and declared gone
+constexpr Duration kUntilGivenUp = 25s;  // until a dead server is rebuilt and declared gone
 constexpr uint64_t kLastFaultWithinMs = 15'000;
-// A new leader forgets its suspects. The next report and their grace take a minute, and leaders may
-// be spread again after a fault.
+// A new leader forgets the suspected orphans. The next report and their grace period take a minute,
+// and leaders may be spread again after a fault.
 constexpr Duration kOrphansDeletedWithin = 180s;
 constexpr Duration kLookAtOrphansEvery = 2s;
 
@@ -117,7 +117,7 @@ class OrphanDrill {
     return true;
   }
 
-  // The server's orders to delete its orphans are held up, until repair has put some of these very
+  // The server's orders to delete its orphans are delayed, until repair has put some of these very
   // shards there again.
   bool outdate_orders(Host& late) {
     World& world = stage_.world();
@@ -126,7 +126,7 @@ class OrphanDrill {
     while (late.hold_ups_met(kOrderHeldUp) == 0 && world.now() < deadline &&
            !moved_from(late).empty())
       world.run_for(kLookAtOrphansEvery);
-    world.run_for(kLookAtOrphansEvery);  // the orders of the other groups
+    world.run_for(kLookAtOrphansEvery);  // until the other groups' deletion orders arrive
     const std::vector<chunk::ShardName> moved = moved_from(late);
     Host* holder = moved.empty() ? nullptr : holder_of(moved.front());
     if (holder != nullptr) {
@@ -142,7 +142,7 @@ class OrphanDrill {
     return has_every_shard();
   }
 
-  // The orphans on this server whose blocks live.
+  // The orphans on this server whose blocks still exist.
   std::vector<chunk::ShardName> moved_from(const Host& server) {
     ShardCensus::Disks its = disks_;
     std::erase_if(its, [&](const DurableDisk* disk) { return disk->name() != server.name(); });
@@ -179,7 +179,7 @@ class OrphanDrill {
 
   Random random_;
   DrillStage stage_;
-  CensusTaker census_;  // joins the states of the groups
+  CensusTaker census_;  // provides the merged state of all groups
   std::deque<ImageDisk> images_;
   std::vector<const DurableDisk*> disks_;
   bool partitioned_ = false;

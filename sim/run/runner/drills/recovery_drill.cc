@@ -1,4 +1,4 @@
-// The drill of a forced recovery in a partitioned cluster (../operations/drill.h).
+// The drill of a forced recovery in a partitioned cluster (drill.h).
 #include <algorithm>
 #include <set>
 #include <span>
@@ -17,7 +17,7 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr uint32_t kRecoveryServers = 4;  // so any two of them hold all groups of three
+constexpr uint32_t kRecoveryServers = 4;  // any two servers cover every group of three
 constexpr uint32_t kSettledFiles = 12;
 constexpr Duration kUntilGarbageIsGone = 15s;
 constexpr uint64_t kRecoveryEventsMax = 3000;
@@ -58,7 +58,7 @@ class RecoveryDrill {
   using Tree = std::map<std::string, std::string>;  // bytes by path
   struct Settled {
     std::string bytes;
-    std::set<std::string> paths;  // that it had, or was to get
+    std::set<std::string> paths;  // every path that the file had, or was about to get
     bool is_copied = false;
   };
 
@@ -108,7 +108,7 @@ class RecoveryDrill {
       CO_TRY_VOID(co_await desk.client.put(path, source, std::move(options)));
       settled_.push_back({.bytes = std::move(bytes), .paths = {path}});
     }
-    co_await desk.env.sleep(2s);  // every member has all of it
+    co_await desk.env.sleep(2s);  // until every member has all entries
     co_return Result<void>();
   }
 
@@ -133,7 +133,7 @@ class RecoveryDrill {
   bool lose_majority() {
     lost_key_ = key_in_use(*servers_.back());
     early().power_off();
-    // Sometimes the end comes in the middle of a transaction.
+    // Sometimes the majority is lost in the middle of a transaction.
     if (random_.chance(1, 2))
       stage_.world().after(std::chrono::milliseconds(random_.below(1500)),
                            [this] { lose_the_others(); });

@@ -11,7 +11,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Longer than a shard report and the grace of orphans together.
+// Longer than a shard report and the grace period of orphans together.
 constexpr Duration kOldMetadataServeFor = 60s;
 
 ClusterShape draw_rollback_shape(Random& random, bool secure) {
@@ -107,7 +107,7 @@ class RollbackDrill {
     });
   }
 
-  // Whether they are refused is of no concern: what they do to the disks is.
+  // These puts may be refused. Only their effect on the disks matters.
   static Task<> store_unaware(Desk desk) {
     for (int i = 0; i < 4; ++i) {
       nodes::MemorySource source(std::string(100'000, 'x'));

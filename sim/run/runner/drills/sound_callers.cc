@@ -9,11 +9,11 @@
 namespace dogfs::sim {
 namespace {
 
-// The first folder's group gets more changes within a caller's limit than it remembers answers.
+// Enough callers that, within one timeout, a group gets more changes than it remembers replies.
 constexpr uint32_t kSoundCallers = 24;
 constexpr Duration kErrandEvery = 150ms;
 constexpr int kWarmUpsMax = 5;
-// Its length has no divisor in common with the three shares of the callers.
+// The array's length is coprime to 3, since the callers are divided into thirds.
 constexpr std::array kErrands = {Errand::kInlinePut, Errand::kObjectPut, Errand::kInlinePut,
                                  Errand::kPackedPut, Errand::kInlinePut, Errand::kObjectPut,
                                  Errand::kInlinePut, Errand::kListing};

@@ -1,7 +1,7 @@
 #pragma once
-// SoundCallers: callers of one client and its object store, who need only groups that keep their
-// quorum. Each asks at a steady pace and makes up for delays, so their rate falls only if they are
-// held up. Lives in the operator's process of a drill.
+// SoundCallers: callers of one client and its object store, that use only groups that keep their
+// quorum. Each sends requests at a steady rate and catches up after delays, so their rate falls
+// only if they are blocked. Lives in the operator's process of a drill.
 
 #include <string>
 #include <vector>
@@ -20,7 +20,7 @@ inline constexpr uint32_t kFolderInlineBytes = 512;
 
 enum class Errand : uint8_t { kInlinePut, kObjectPut, kPackedPut, kListing };
 
-// "/top/FOLDER".
+// Returns "/top/FOLDER".
 std::string folder_path(const std::string& folder);
 // Works on the file `name` in that folder, or on the folder itself.
 Task<Result<void>> run_errand(Desk desk, nodes::ObjectStore& objects, Errand errand,
@@ -34,7 +34,7 @@ class SoundCallers {
 
   // Finds the leaders and opens the packs.
   Task<Result<void>> warm_up();
-  // The operations that ended in each second, on average. Fails with the first that failed.
+  // Returns the mean number of operations completed per second, or the first error.
   Task<Result<uint64_t>> measure(Duration length);
 
  private:

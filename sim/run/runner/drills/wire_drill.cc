@@ -1,4 +1,4 @@
-// The drills of the wire oracle: transfers over a narrow link, and reads beside a near replica.
+// The drills of the wire oracle: transfers over a slow link, and reads with a nearby replica.
 #include <array>
 #include <utility>
 
@@ -48,7 +48,7 @@ RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape>
   Random random = Random(seed).fork("wire drill");
   WireStage stage(seed, draw_wire_cluster(random, secure), options);
   const WirePlace steady{.link = network ? client_link_in(*network) : draw_client_link(random)};
-  // Requests that were sized for the wide link outlast their limits on the narrow link.
+  // Requests that were sized for the fast link exceed their timeouts once the bandwidth drops.
   WirePlace narrowing{.link = steady.link, .later_link = steady.link};
   narrowing.link.up_bytes_per_second = narrowing.link.down_bytes_per_second = 100 * kBytesInMegabit;
   narrowing.later_link->up_bytes_per_second = narrowing.later_link->down_bytes_per_second =
@@ -63,8 +63,8 @@ RunResult run_wire_drill(uint64_t seed, bool secure, std::optional<NetworkShape>
   if (!stage.start()) return stage.drill().result();
   for (const auto& [place, transfer] : steps) {
     WireRecord record = stage.transfer(place, transfer);
-    // Only a hedge tells a link that has narrowed from a server that has become slow, and all
-    // reads of so short a transfer may be in flight then.
+    // Only a hedged read tells a link that has lost bandwidth from a server that has become slow,
+    // and all reads of so short a transfer may be in flight then.
     if (place.later_link && !transfer.puts) record.bytes_needed *= 2;
     check_wire(record, stage.drill().violations());
     ++stage.drill().tally()["wire_transfers"];

@@ -21,7 +21,7 @@ std::string moved_path(std::string_view name) {
   return fmt::format("{}/{}", kMovedDirectory, name);
 }
 
-// Keeps no bytes.
+// Compares incoming bytes with the expected bytes, without storing them.
 class ExpectingSink final : public nodes::ByteSink {
  public:
   explicit ExpectingSink(Buffer expected) : left_(std::move(expected)) {}

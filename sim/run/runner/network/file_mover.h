@@ -15,13 +15,13 @@ namespace dogfs::sim {
 
 enum class MovedBy : uint8_t { kClient, kGateway, kMount };
 
-inline constexpr std::string_view kMovedDirectory = "/moved";  // of all files; also a bucket
+inline constexpr std::string_view kMovedDirectory = "/moved";  // holds all files; also a bucket
 
 class FileMover {
  public:
   virtual ~FileMover() = default;
   virtual Task<Result<void>> put(std::string name, Buffer bytes) = 0;
-  // Whether the file has these bytes.
+  // Fetches the file, and returns whether its bytes equal `expected`.
   virtual Task<Result<bool>> get(std::string name, Buffer expected) = 0;
 };
 

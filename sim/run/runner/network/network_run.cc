@@ -10,10 +10,10 @@ namespace dogfs::sim {
 namespace {
 
 constexpr uint64_t kNetworkRunSeed = 1;
-constexpr uint32_t kSmallTransfers = 16;  // the figure is their mean
+constexpr uint32_t kSmallTransfers = 16;  // the reported result is the mean of these transfers
 constexpr uint64_t kSmallTransferBytes = 64 * limits::kKiB;
 constexpr size_t kPlainPieceBytes = 256 * limits::kKiB;
-// As `dogfs get -r` and `dogfs put -r` have them.
+// The same limits as in `dogfs get -r` and `dogfs put -r`.
 constexpr uint64_t kPhotosAtOnceMax = 64;
 constexpr uint64_t kPhotoMemoryBytes = 160 * limits::kMiB;
 
@@ -94,7 +94,7 @@ Result<NetworkFigure> simulate_network(const NetworkRun& run, NetworkWork work) 
   TRY_VOID(placement::Policy::parse(run.policy));
   const RunOptions options;
   WireStage stage(kNetworkRunSeed, {.chunk = run.chunk_servers, .policy = run.policy}, options);
-  // The link has the whole round trip.
+  // The client's link models the whole round trip, so the base latency is negligible.
   stage.drill().world().fabric().set_options({.latency_min = 20us, .latency_max = 50us});
   WireRecord record;
   if (stage.start()) record = record_network_work(stage, run, work);

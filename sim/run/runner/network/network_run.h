@@ -28,7 +28,7 @@ enum class NetworkWork : uint8_t {
 };
 
 struct NetworkRun {
-  uint64_t bytes_per_second = 0;  // of the client's link, each way, with headers
+  uint64_t bytes_per_second = 0;  // the client link's rate in each direction, with headers
   Duration round_trip{};
   Duration queue = 100ms;
   uint64_t large_bytes = 0;
@@ -40,11 +40,11 @@ struct NetworkRun {
 
 struct NetworkFigure {
   Duration time{};
-  uint64_t bytes_sent = 0;  // by the client, without headers
+  uint64_t bytes_sent = 0;  // sent by the client, excluding packet headers
   uint64_t bytes_received = 0;
 };
 
-// kInvalid: there is no such policy; kUnavailable: the work failed.
+// Returns kInvalid for an unknown storage policy, and kUnavailable if the work failed.
 Result<NetworkFigure> simulate_network(const NetworkRun& run, NetworkWork work);
 
 }  // namespace dogfs::sim

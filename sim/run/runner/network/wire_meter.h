@@ -15,7 +15,7 @@ class WireMeter {
   // `afar`: the hosts whose bytes count as WireRecord::bytes_from_afar.
   WireMeter(const Host& host, std::vector<Host*> afar);
 
-  // Brings the counts up to date, and adds a step of progress.
+  // Brings the counts up to date, and adds a progress sample.
   void update(WireRecord& record) const;
 
  private:

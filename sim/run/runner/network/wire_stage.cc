@@ -20,7 +20,7 @@ ClusterShape wire_shape(const WireCluster& cluster) {
   shape.chunk = cluster.chunk;
   shape.policy = cluster.policy;
   shape.security = cluster.secure ? Security::kRequired : Security::kOff;
-  shape.reserve_bytes = ClusterShape().reserve_bytes;  // simulated disks keep it in memory
+  shape.reserve_bytes = ClusterShape().reserve_bytes;  // small: simulated disks use memory
   return shape;
 }
 
@@ -46,7 +46,7 @@ std::string transfer_in_words(const WirePlace& place, const WireTransfer& transf
 
 WireStage::WireStage(uint64_t seed, const WireCluster& cluster, const RunOptions& options)
     : drill_(seed, wire_shape(cluster), true, options) {
-  // A reply whose pages are evicted is rightly fetched again.
+  // Disables cache misses: a reply whose pages were evicted would legitimately be sent twice.
   for (Host* host : drill_.cluster().chunk()) host->disk_model().set_cache_misses(0);
 }
 
@@ -128,7 +128,7 @@ void WireStage::begin_record() {
   meter_.emplace(*host_, place_.afar);
 }
 
-// The first end counts.
+// Only the first call for a measurement takes effect.
 void WireStage::end_record(const Result<void>& outcome) {
   if (record_.ended != kNever) return;
   record_.ended = drill_.world().now();

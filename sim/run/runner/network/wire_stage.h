@@ -25,18 +25,18 @@ struct WireCluster {
 
 struct WireTransfer {
   MovedBy by = MovedBy::kClient;
-  bool puts = false;  // otherwise it gets files that nobody has read yet
+  bool puts = false;  // if false, the transfer gets files that nobody has read yet
   uint32_t files = 1;
   uint64_t file_bytes = 0;
   uint32_t at_once = 1;
-  // So many other files are moved first, one by one, and are not measured.
+  // The number of other files that are transferred first, one by one, without being measured.
   uint32_t warm_ups = 0;
   uint64_t warm_up_bytes = 64 << 10;
 };
 
 struct WirePlace {
   HostLink link = {};
-  std::optional<HostLink> later_link = {};  // from a quarter of the transfer on
+  std::optional<HostLink> later_link = {};  // replaces `link` after a quarter of the transfer
   std::vector<Host*> afar = {};             // servers that are `distance` further away
   Duration distance{};
 };
@@ -45,16 +45,16 @@ class WireStage {
  public:
   using Program = std::function<Task<Result<void>>(Env&)>;
 
-  // The options outlive the stage.
+  // `options` must outlive this object.
   WireStage(uint64_t seed, const WireCluster& cluster, const RunOptions& options);
 
   DrillStage& drill() { return drill_; }
-  // As those of a command, which does not know the cluster's id.
+  // Returns options like those of a command-line client, which does not know the cluster's id.
   nodes::ClientOptions client_options();
-  // False: see drill().violations().
+  // Starts the cluster. If it returns false, drill().violations() has the reason.
   bool start();
   WireRecord transfer(const WirePlace& place, const WireTransfer& transfer);
-  // Measures the whole life of a program.
+  // Measures a program's traffic from its start to its exit.
   WireRecord measure(const WirePlace& place, const Program& program);
 
  private:
@@ -65,14 +65,14 @@ class WireStage {
   Task<Result<void>> move_all(Env& env, FileMover& mover, WireTransfer transfer);
   Task<> move_one(FileMover& mover, bool puts, std::string name, uint64_t size);
 
-  // Of the present measurement.
+  // The state of the current measurement.
   Host* host_ = nullptr;
   WirePlace place_;
   WireRecord record_;
   std::optional<WireMeter> meter_;
-  Buffer content_;  // each file is a beginning of it
+  Buffer content_;  // each file's content is a prefix of this buffer
   uint32_t transfers_ = 0;
-  DrillStage drill_;  // its processes refer to the members above
+  DrillStage drill_;  // declared last, since its processes refer to the members above
 };
 
 }  // namespace dogfs::sim

@@ -11,7 +11,7 @@ namespace {
 
 // Slow processors keep the number of operations, and so the cost of a run, small.
 constexpr uint32_t kStormSlowdown = 50;
-// Puts of this load that are done in a second at most; README.md tells how that was measured.
+// The cluster's maximum puts per second under this load. README.md tells how it was measured.
 constexpr uint32_t kStormCapacity = 360;
 constexpr Duration kStormCalmMedianMax = 20ms;
 constexpr Duration kStormBegins = 5s;
@@ -59,7 +59,7 @@ Scenario draw_storm_scenario(uint64_t seed) {
   scenario.cluster.chunk = 3;
   scenario.cluster.policy = "rep-3";
   scenario.cluster.processor_slowdown = kStormSlowdown;
-  scenario.cluster.tick = 50ms;  // heartbeats, too, are so much more costly
+  scenario.cluster.tick = 50ms;  // slow processors make heartbeats costly, too
   const bool surge = seed / 20 % 2 == 0;
   scenario.faults_until =
       kStormBegins + std::chrono::milliseconds(random.between(surge ? 7000 : 1000, 8000));

@@ -1,6 +1,7 @@
 #pragma once
-// The randomised runs with a storm (README.md). Such a run is short, and drawn as a whole: a calm
-// time, one trigger, and the limits of service during and after it. Pure.
+// The randomised runs with an overload storm (README.md). Such a run is short, and generated as a
+// whole: a fault-free baseline, one trigger, and the limits of service during and after the
+// trigger. Pure.
 
 #include <cstdint>
 
@@ -8,7 +9,7 @@
 
 namespace dogfs::sim {
 
-// One seed in twenty.
+// One seed in twenty runs an overload storm.
 constexpr bool is_storm_seed(uint64_t seed) { return seed % 20 == 12; }
 
 Scenario draw_storm_scenario(uint64_t seed);

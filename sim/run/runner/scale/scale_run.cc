@@ -12,7 +12,7 @@
 namespace dogfs::sim {
 namespace {
 
-constexpr uint32_t kRootKeepsNamesUpTo = 5;  // servers
+constexpr uint32_t kRootKeepsNamesUpTo = 5;  // a number of metadata servers
 constexpr Duration kUntilLeadersAreSpread = 30s;
 constexpr Duration kScaleWarmUp = 30ms;
 constexpr Duration kScaleLookEvery = 10ms;
@@ -65,7 +65,7 @@ class ScaleRun {
     CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
     CO_TRY_VOID(
         co_await nodes::wait_for_groups(desk.env, desk.admin, 300s, nodes::groups_are_settled));
-    // An uneven spread is part of the result.
+    // A timeout is ignored: unevenly spread leaders should show in the measurement.
     (void)co_await nodes::wait_for_groups(desk.env, desk.admin, kUntilLeadersAreSpread,
                                           leaders_are_spread);
     CO_TRY_VOID(co_await desk.client.make_directory("/top", false, std::nullopt));
@@ -149,7 +149,7 @@ class ScaleRun {
   }
 
   const ScaleShape shape_;
-  const RunOptions options_{};  // outlives the stage
+  const RunOptions options_{};  // must outlive `stage_`
   DrillStage stage_;
   Phase phase_ = Phase::kPreparing;
   uint32_t ready_ = 0;  // programs that have their directory, and have not ended

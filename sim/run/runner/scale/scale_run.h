@@ -11,22 +11,21 @@
 namespace dogfs::sim {
 
 struct ScaleShape {
-  uint32_t servers = 3;  // each leads one group with names
+  uint32_t servers = 3;  // metadata servers; each leads one group that holds names
   uint32_t programs_per_server = 8;
-  uint32_t in_flight = 64;  // of each program
+  uint32_t in_flight = 64;  // concurrent requests per program
   Duration measured = std::chrono::milliseconds(100);
   uint64_t seed = 1;
 };
 
 struct ScaleFigures {
   uint32_t groups = 0;
-  uint64_t creates = 0;      // in the measured time
-  double busiest_share = 0;  // of that time that a processor was busy
+  uint64_t creates = 0;      // files created during the measured time
+  double busiest_share = 0;  // the utilisation of the busiest processor
   double mean_share = 0;
 };
 
-// kCorrupt: an oracle of Raft fired, a create failed, or the cluster counts another number of
-// files.
+// Returns kCorrupt if a Raft oracle fired, a create failed, or the cluster's file count is wrong.
 Result<ScaleFigures> run_at_scale(const ScaleShape& shape);
 
 }  // namespace dogfs::sim

@@ -21,7 +21,7 @@ namespace {
 constexpr uint32_t kTrafficPrograms = 4;
 constexpr uint32_t kChunkServersPerVictim = 100;
 constexpr size_t kTrafficFileBytes = 4'000;
-constexpr Duration kTrafficPutEvery = 200ms;  // of each program
+constexpr Duration kTrafficPutEvery = 200ms;  // per program
 constexpr Duration kUntilLeadersAreEven = 30s;
 constexpr Duration kUntilReportsAreIn = 5s;
 
@@ -88,7 +88,7 @@ class TrafficRun {
     CO_TRY_VOID(co_await nodes::split_groups(desk.env, desk.admin, change, [](const auto&) {}));
     CO_TRY_VOID(
         co_await nodes::wait_for_groups(desk.env, desk.admin, 300s, nodes::groups_are_settled));
-    // An uneven spread is part of the result.
+    // A timeout is ignored: unevenly spread leaders should show in the measurement.
     (void)co_await nodes::wait_for_groups(
         desk.env, desk.admin, kUntilLeadersAreEven,
         [this](const nodes::GroupsView& view) { return leaders_are_even(view); });
@@ -170,7 +170,7 @@ class TrafficRun {
     }
     ShardFiles last = shard_files();
     stage_.world().fabric().on_send([this](const Transmission& sent) { count(sent); });
-    // A removed shard stays for its grace, so a look every second sees it.
+    // A removed shard stays for its grace period, so a scan every second sees it.
     for (Duration passed{}; passed < kTrafficMeasured; passed += 1s) {
       stage_.world().run_for(1s);
       ShardFiles now = shard_files();

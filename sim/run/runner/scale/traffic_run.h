@@ -20,7 +20,7 @@ struct TrafficShape {
   uint32_t metadata = 12;
   uint32_t chunk = 500;  // at least kTrafficChunkServersMin
   uint32_t groups = 64;
-  std::optional<uint32_t> cluster_version = {};  // absent: the newest
+  std::optional<uint32_t> cluster_version = {};  // absent for the newest version
   uint64_t seed = 1;
 };
 
@@ -33,18 +33,18 @@ struct TrafficFigures {
     std::string name;
     bool leads_root = false;
     uint64_t messages = 0;
-    uint64_t with_chunk_servers = 0;  // of those
+    uint64_t with_chunk_servers = 0;  // the part of `messages` exchanged with chunk servers
   };
   std::vector<Server> servers;
   uint64_t puts = 0;
   uint64_t shards_deleted = 0;
-  uint64_t repair_bytes = 0;  // between chunk servers
+  uint64_t repair_bytes = 0;  // bytes sent between chunk servers
 
   // The messages of the busiest server, as a multiple of the mean.
   double busiest_ratio() const;
 };
 
-// kCorrupt: an oracle of Raft fired, or the cluster could not be set up.
+// Returns kCorrupt if a Raft oracle fired, or the cluster could not be set up.
 Result<TrafficFigures> measure_traffic(const TrafficShape& shape);
 
 }  // namespace dogfs::sim

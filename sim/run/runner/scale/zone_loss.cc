@@ -47,7 +47,7 @@ BlockRow place(const ZoneLossShape& shape, const ClusterMap& map, uint64_t block
   return row;
 }
 
-// The first of the targets reads k shards, and sends the others what they lack.
+// The first target server reads k shards, and sends the other targets their rebuilt shards.
 void repair(BlockRow& row, const repair::Need& need, const ClusterMap& map, uint64_t block,
             std::map<NodeId, uint64_t>& bytes) {
   const uint64_t shard_bytes = row.length / row.policy.data_shards();

@@ -1,7 +1,7 @@
 #pragma once
-// What happens to a large cluster that loses a whole zone: all its blocks are placed and repaired
-// by the very code that the leader runs, one after the other; their bytes are only counted. So a
-// cluster of a hundred servers and a million blocks takes seconds.
+// Simulates a large cluster that loses a whole zone: all its blocks are placed and repaired by the
+// very code that the leader runs, one after the other; their bytes are only counted. So a cluster
+// of a hundred servers and a million blocks takes seconds.
 
 #include <cstdint>
 #include <vector>
@@ -22,15 +22,15 @@ struct ZoneLossShape {
 struct ZoneLoss {
   uint64_t blocks_hit = 0;
   uint64_t blocks_lost = 0;
-  uint64_t blocks_lacking = 0;  // shards, or their spread, behind the repair
+  uint64_t blocks_lacking = 0;  // blocks that still lack shards or spread after the repair
   uint64_t shards_rebuilt = 0;
-  std::vector<uint64_t> repair_bytes;  // that each server left read and wrote
+  std::vector<uint64_t> repair_bytes;  // bytes read and written by each surviving server
   uint64_t mean_bytes() const;
-  // What the busiest server had to do, in percent of the mean.
+  // The busiest server's repair bytes, in percent of the mean.
   uint64_t busiest_percent() const;
 };
 
-// Of at least two zones, with as many servers left as a block has shards.
+// Requires at least two zones, and as many surviving servers as a block has shards.
 ZoneLoss lose_zone(const ZoneLossShape& shape);
 
 }  // namespace dogfs::sim

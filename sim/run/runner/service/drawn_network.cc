@@ -31,13 +31,13 @@ void add_downtime(Scenario& scenario, FaultKind kind, std::string victim, Durati
       {.at = at, .kind = kind, .victim = std::move(victim), .duration = lasts});
 }
 
-// From then on no operation fails.
+// Adds a service limit: no operation may fail after `from`.
 ServiceLimit& demand_service_from(Scenario& scenario, Duration from) {
   return scenario.expect.service.emplace_back(
       ServiceLimit{.from = from, .until = kNetworkTroubleEnds, .refused_max = 0, .unknown_max = 0});
 }
 
-// 2 to 4 Mbit/s, so that a transfer outlasts most time limits.
+// Limits the clients to 2 to 4 Mbit/s, so that a transfer outlasts most time limits.
 void draw_narrow_clients(Random& random, Scenario& scenario) {
   add_network_trouble(scenario, FaultKind::kBandwidth, "client:all",
                       random.between(250'000, 500'000));
@@ -59,8 +59,8 @@ void draw_far_voters(Random& random, Scenario& scenario) {
   demand_service_from(scenario, 25s).pause_max = 6s;
 }
 
-// A restarted process knows no name. The reader then looks up a metadata server, its leader and
-// the chunk servers, one after the other.
+// A restarted process has no cached host names. The reader then looks up a metadata server, its
+// leader and the chunk servers, one after the other.
 void draw_slow_name_server(Random& random, Scenario& scenario) {
   add_network_trouble(scenario, FaultKind::kSlowNames, "all,client:all",
                       random.between(2500, 5000));
@@ -85,8 +85,8 @@ void draw_new_addresses(Random& random, Scenario& scenario) {
   demand_service_from(scenario, 30s).pause_max = 4s;
 }
 
-// In the end the leader is lost, which callers know in any case. A chunk server restarts with the
-// addresses of the founders.
+// Finally the leader fails: the one server that callers are sure to know. A chunk server restarts
+// with only the addresses of the original servers.
 void draw_successors(Random& random, Scenario& scenario) {
   scenario.cluster.successors = scenario.cluster.metadata;
   scenario.cluster.newcomers_at = 3s;
@@ -96,7 +96,7 @@ void draw_successors(Random& random, Scenario& scenario) {
 }
 
 struct NetworkTheme {
-  uint64_t remainder;  // of the seed, divided by kReservedPeriod; no other kind of run has it
+  uint64_t remainder;  // the seed modulo kReservedPeriod; no other kind of run uses it
   void (*draw)(Random&, Scenario&);
 };
 
@@ -116,7 +116,7 @@ Scenario draw_network_scenario(uint64_t seed) {
   constexpr std::string_view kPolicies[] = {"rs-2-1", "rs-2-2", "rep-3"};
   CHECK(is_network_seed(seed), "{}", seed);
   const NetworkTheme* theme = network_theme_of(seed);
-  // Each theme meets each network with both kinds of settings.
+  // Over the seeds, each fault theme runs on each network with both kinds of settings.
   const uint64_t turn = seed / kReservedPeriod + static_cast<uint64_t>(theme - kNetworkThemes);
   Random random = Random(seed).fork("network run");
   Scenario scenario;

@@ -1,7 +1,7 @@
 #pragma once
-// The randomised runs for networks. Each is short, runs on a named network, has one kind of trouble
-// that no server causes, and demands service. Half of them have all of the product's settings.
-// README.md lists the troubles. Pure.
+// The randomised runs for networks. Each is short, runs on a named network, has one kind of fault
+// that no server causes, and has service limits. Half of them have all of the product's settings.
+// README.md lists the faults. Pure.
 
 #include <cstdint>
 
@@ -10,7 +10,7 @@
 namespace dogfs::sim {
 
 bool is_network_seed(uint64_t seed);
-// For such a seed.
+// Generates the scenario for a seed that is_network_seed() accepts.
 Scenario draw_network_scenario(uint64_t seed);
 
 }  // namespace dogfs::sim

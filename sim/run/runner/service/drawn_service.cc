@@ -21,8 +21,8 @@ constexpr Duration kServiceSettlesWithin = 12s;
 constexpr Duration kServiceJudgedFor = 10s;
 constexpr uint64_t kServedPercentMin = 50;
 constexpr uint64_t kHandedOverPercentMin = 70;
-constexpr uint32_t kSpareServers = 3;  // two may limp
-// The themed seeds take turns.
+constexpr uint32_t kSpareServers = 3;  // two servers may be degraded
+// The seeds of is_themed_seed() cycle through these themes.
 constexpr uint64_t kServiceThemes = 3;
 constexpr uint64_t kOutageTheme = 0;
 constexpr uint64_t kPoorLinkTheme = 1;
@@ -36,7 +36,7 @@ struct PartialFault {
   uint64_t amount_min = 0, amount_max = 0;
 };
 
-// Each leaves a sound majority, and everybody a way to one of its servers.
+// Each of these faults leaves a healthy majority, and every host can reach one of its servers.
 constexpr PartialFault kOfMetadataServers[] = {
     {4, FaultKind::kClog, "metadata:leader", "", 100, 250},
     {1, FaultKind::kClog, "metadata:follower", "", 100, 400},
@@ -71,7 +71,7 @@ Fault draw_partial_fault(Random& random, std::span<const PartialFault> choices, 
   return fault;
 }
 
-// At most one is of a metadata server, and two are of different chunk servers.
+// At most one fault hits a metadata server, and no two hit the same chunk server.
 void draw_partial_faults(Random random, Scenario& scenario) {
   const uint64_t count = random.chance(1, 3) ? 2 : 1;
   const uint64_t of_metadata = random.chance(2, 3) ? random.below(count) : count;
@@ -88,7 +88,7 @@ void draw_partial_faults(Random random, Scenario& scenario) {
 }
 
 // Where callers reach the leader only through a relay, that relay dies before or while service is
-// judged. The leader and another relay are left, and they are a majority.
+// measured. The leader and another relay are left, and they are a majority.
 void draw_death_of_relay(Random random, FaultKind death, Scenario& scenario) {
   const auto needs_relay = [](const Fault& fault) {
     return fault.kind == FaultKind::kPartition && fault.victim == "metadata:leader" &&
@@ -126,8 +126,9 @@ bool troubles_two_chunk_servers(const Scenario& scenario) {
          }) > 1;
 }
 
-// A client has 150 operations or more in each window, so chance moves its share by a tenth at most.
-// It thinks so briefly that 100 ms more for each operation take more than half of its rate.
+// A client has 150 operations or more in each window, so chance moves its relative rate by a tenth
+// at most. Its think time is so short that 100 ms more for each operation take more than half of
+// its rate.
 void draw_steady_clients(Random random, Scenario& scenario) {
   Workload& load = scenario.workload.emplace_back();
   load.until = scenario.until;
@@ -147,7 +148,7 @@ void draw_steady_clients(Random random, Scenario& scenario) {
     scenario.mixed = {.clients = 1, .think = 80ms, .until = scenario.until};
 }
 
-// No spare server takes the late shards.
+// The cluster has no spare server that could take the shards that the poor link delays.
 void draw_poor_link(Random random, bool lossy, Scenario& scenario) {
   ClusterShape& shape = scenario.cluster;
   shape.policy = "rs-4-2";
@@ -184,7 +185,8 @@ Scenario draw_service_scenario(uint64_t seed) {
   limit.each_client = true;
   limit.rate_percent_min = theme == kSlowProcessorTheme ? kHandedOverPercentMin : kServedPercentMin;
   scenario.faults_until = *limit.fault_at + kServiceSettlesWithin + kServiceJudgedFor;
-  // Every eighth seed comes here. A killed relay refuses connections; one without power is mute.
+  // Every eighth seed comes here. A killed relay refuses connections; one without power never
+  // answers.
   const FaultKind death = seed / 8 % 2 == 1 ? FaultKind::kKill : FaultKind::kPowerLoss;
   draw_death_of_relay(random.fork("relay"), death, scenario);
   for (Fault& fault : scenario.faults) fault.duration = scenario.faults_until - fault.at;

@@ -31,7 +31,7 @@ Sequence sequence_near(Duration at, const Random& random, Scenario& scenario) {
           scenario.faults};
 }
 
-// Readers that seldom ask still know the leader of before.
+// Readers that rarely send requests still know only the previous leader.
 void draw_raft_corners(const Random& random, Scenario& scenario) {
   add_corner_load(scenario, 6, {.put = 1, .list = 1, .mkdir = 4, .rename = 4, .remove = 3}, 60ms);
   add_corner_load(scenario, 8, {.stat = 1, .list = 1}, 1500ms);
@@ -42,8 +42,8 @@ void draw_raft_corners(const Random& random, Scenario& scenario) {
   sequence_near(34500ms, random, scenario).leader_holds_on_to_one();
 }
 
-// Sums are asked for while files move between groups over slow links. The root group keeps its
-// leader, so that its trash clock gets ahead of those of the groups that move.
+// Directory totals are requested while files move between groups over slow links. The root group
+// keeps its leader, so that its trash clock gets ahead of those of the groups that move.
 void draw_group_corners(Random& random, Scenario& scenario) {
   Partitioning& groups = scenario.cluster.groups;
   groups.count = 3;

@@ -1,5 +1,5 @@
 #pragma once
-// The randomised runs for corners that a swarm's other faults would spoil. Some bugs show only if
+// The randomised runs for corner cases that other random faults would mask. Some bugs show only if
 // one sequence of faults runs undisturbed, or if a leader stays for half a minute. These runs have
 // a small cluster, a few such sequences, and the load that shows their effect.
 

@@ -96,7 +96,7 @@ bool takes_snapshots_of_groups(const Scenario& run) {
   return run.tree_snapshot_every > 0s && run.cluster.groups.count > 1;
 }
 
-// Each remainder belongs to a kind of run that can have the situation.
+// Each seed remainder selects a kind of run in which its situation is possible.
 constexpr ReservedSeed kReservedSeeds[] = {
     {42, upgrades_objects},
     {43, upgrades_under_mounts},

@@ -1,6 +1,6 @@
 #pragma once
 // Reserved seeds: some situations need several choices to coincide, and 200 seeds may miss them by
-// chance. Each has one seed in kReservedPeriod, which draws scenarios until the situation is
+// chance. Each has one seed in kReservedPeriod, which generates scenarios until the situation is
 // possible. Pure.
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace dogfs::sim {
 inline constexpr uint64_t kReservedPeriod = 80;
 
 struct ReservedSeed {
-  uint64_t remainder;  // of the seed, divided by kReservedPeriod
+  uint64_t remainder;  // the seed modulo kReservedPeriod
   bool (*accepts)(const Scenario&);
 };
 

@@ -74,7 +74,7 @@ void Recorder::stepped(const std::string& host, const raft::Core& core) {
 }
 
 void Recorder::sent(const Transmission& transmission) {
-  const auto& hosts = cluster_.world().hosts();  // their ids count from 1
+  const auto& hosts = cluster_.world().hosts();  // host ids count from 1
   for (std::string& text : words_.describe(transmission))
     recording_.add_message(
         hosts[transmission.from_host - 1]->name(), hosts[transmission.to_host - 1]->name(),
@@ -86,7 +86,7 @@ void Recorder::keep_looking() {
   cluster_.world().look_at(cluster_.now() + kLookAtDataEvery, [this] { keep_looking(); });
 }
 
-// A shard counts while its file lies on the disk of a server that runs.
+// A shard counts as available while its file is on the disk of a running server.
 void Recorder::look_at_data() {
   log_.follow();
   std::vector<const DurableDisk*> disks;

@@ -1,7 +1,7 @@
 #pragma once
 // Recorder: fills a Recording from a simulated world: log lines, messages, processes, leaders,
-// faults, repairs, and the margin of the data as the disks have it. It causes no event and draws no
-// random number. Owned by the Witness.
+// faults, repairs, and the redundancy left on the disks. It causes no event and uses no random
+// number. Owned by the Witness.
 
 #include <memory>
 #include <vector>
@@ -28,9 +28,9 @@ class Recorder {
 
   void watch(Injector& injector);
   Recording& recording() { return recording_; }
-  // Brings the recording up to now.
+  // Updates the recording to the current time, and returns it.
   Recording& finish();
-  // Before it dies: the world tells it nothing any more.
+  // Unregisters the recorder from the simulation. Call before destroying it.
   void detach();
 
  private:
@@ -43,7 +43,7 @@ class Recorder {
   Cluster& cluster_;
   RaftWatch& watch_;
   Recording recording_;
-  Violations unheard_;  // the run has a log of its own to judge
+  Violations unheard_;  // ignored: the run checks its own copy of the log
   MergedLog log_;
   size_t commands_seen_ = 0;
   WireWords words_;

@@ -1,6 +1,7 @@
 #pragma once
-// WireWords: says what the bytes on the simulated network mean: Raft messages, calls and their
-// replies, lines of HTTP. It remembers open calls, since a reply does not name its method. Pure.
+// WireWords: decodes the bytes on the simulated network into readable text: Raft messages, calls
+// and their replies, lines of HTTP. It remembers open calls, since a reply does not name its
+// method. Pure.
 
 #include <cstdint>
 #include <map>
@@ -24,7 +25,7 @@ class WireWords {
   void describe_frame(const Transmission& transmission, const rpc::FrameHeader& header,
                       std::string_view body, std::vector<std::string>& texts);
 
-  // By the hosts that call and answer, and the id of the call.
+  // The methods of unanswered calls, by calling host, answering host and call id.
   std::map<std::tuple<uint32_t, uint32_t, uint64_t>, std::string_view> methods_;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
-// Witness: does for one world what the RunOptions ask beyond a trace: records it, and makes it
-// diverge. A run is the same with and without a recording. Owned by a run or a drill; the cluster,
-// the watch and the options outlive it.
+// Witness: applies the recording and the divergence of RunOptions to one simulation. A run is the
+// same with and without a recording. Owned by a run or a drill; the cluster, the watch and the
+// options outlive it.
 
 #include <functional>
 #include <memory>
@@ -17,18 +17,18 @@ class Recorder;
 
 class Witness {
  public:
-  // `meant`: the divergence and the recording of the options are meant for this world.
+  // `meant` is true if the divergence and the recording in `options` apply to this simulation.
   Witness(Cluster& cluster, RaftWatch& watch, const RunOptions& options, bool meant);
   ~Witness();
   Witness(const Witness&) = delete;
   Witness& operator=(const Witness&) = delete;
 
   void watch(Injector& injector);
-  // Called when a calm divergence begins.
+  // Sets the callback for the start of a divergence that stops faults and clients.
   void on_calm(std::function<void()> calm) { calm_ = std::move(calm); }
-  // Adds to the recording what only the run knows: the operations of its clients.
+  // Sets the callback that adds the clients' operations to the recording when the run ends.
   void on_end(std::function<void(Recording&)> complete) { complete_ = std::move(complete); }
-  // Hands the recording over, once.
+  // Passes the recording to RunOptions::recorded. Later calls do nothing.
   void finish();
 
  private:

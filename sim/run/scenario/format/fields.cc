@@ -28,7 +28,7 @@ uint64_t whole_number(std::string_view digits) {
   return number;
 }
 
-// Takes "1.5 s" off the front of the text, and returns so many of the unit, rounded down.
+// Consumes a quantity like "1.5 s" from `text`, and returns it in base units, rounded down.
 uint64_t take_quantity(std::string_view& text, uint64_t (*value_of_unit)(std::string_view)) {
   constexpr std::string_view kDigits = "0123456789";
   const uint64_t whole = whole_number(take_run(text, kDigits));
@@ -116,7 +116,7 @@ void Fields::size(const char* name, uint64_t& bytes) {
   bytes = size_of(text);
 }
 
-// Too many bytes stay too many, so that the check for sense refuses them.
+// Saturates an oversized value, so that the scenario's validation still refuses it.
 void Fields::size(const char* name, uint32_t& bytes) {
   uint64_t wide = bytes;
   size(name, wide);

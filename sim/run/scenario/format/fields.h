@@ -1,7 +1,7 @@
 #pragma once
 // Fields: copies named members between a JSON object and variables, in one direction or the other.
-// A function that names the members of a type so serves both to read and to write it. What is read
-// fits the schema of scenarios. Pure.
+// A function that names the members of a type thus serves both to read and to write it. Input must
+// match the scenario schema. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -16,16 +16,16 @@
 
 namespace dogfs::sim {
 
-// "5s", "200ms", "12.345678901s", and back; also from "1h", "1m30s" and "1.5 s".
+// Format and parse durations like "200ms". Parsing also accepts "1h", "1m30s" and "1.5 s".
 std::string duration_text(Duration duration);
 Duration duration_of(std::string_view text);
-// "4MiB", "100B", and back; also from "8KB" and "1.5 GiB".
+// Format and parse sizes like "4MiB" and "100B". Parsing also accepts "8KB" and "1.5 GiB".
 std::string size_text(uint64_t bytes);
 uint64_t size_of(std::string_view text);
 
 class Fields {
  public:
-  // The object outlives this. A variable whose member is absent stays as it is.
+  // The JSON object must outlive the result. A variable whose member is absent keeps its value.
   static Fields reading(const nlohmann::ordered_json& from) { return {&from, nullptr}; }
   static Fields writing(nlohmann::ordered_json& into) { return {nullptr, &into}; }
 
@@ -41,20 +41,20 @@ class Fields {
     if (has(name)) value.emplace();
     if (value) (*this)(name, *value);
   }
-  // A name, or a list of names (node_sets.h).
+  // Copies a node name, or a list of node names (node_sets.h).
   void nodes(const char* name, std::string& list);
   void size(const char* name, uint64_t& bytes);
   void size(const char* name, uint32_t& bytes);
   void sizes(const char* name, uint64_t& least, uint64_t& most);
-  // Written as "10Mbit".
+  // Copies a rate that the JSON spells like "10Mbit".
   void bit_rate(const char* name, uint64_t& bits_per_second);
-  // Written as a duration.
+  // Copies a number of milliseconds that the JSON spells as a duration.
   void milliseconds(const char* name, uint64_t& value);
-  // The same, with a minus sign if `negative`.
+  // Copies a signed duration, which has a minus sign if `negative`.
   void milliseconds(const char* name, uint64_t& value, bool& negative);
-  // Written as "0.5%".
+  // Copies a fraction that the JSON spells like "0.5%".
   void share(const char* name, uint64_t& per_million);
-  // `words`: for each value of the enumeration, from 0.
+  // Copies an enumeration. `words` has the name of each value, starting at 0.
   template <class Choice>
   void choice(const char* name, Choice& value, std::span<const std::string_view> words) {
     std::string word(words[static_cast<size_t>(value)]);

@@ -28,7 +28,7 @@ std::string on_one_line(const ordered_json& value) {
   return value.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
 }
 
-// Of a value that begins in this column.
+// Formats a value that begins in `column`, wrapped over several lines.
 std::string wrapped(const ordered_json& value, size_t column) {
   const std::string next_line = ",\n" + std::string(column + 1, ' ');
   std::vector<std::string> parts;

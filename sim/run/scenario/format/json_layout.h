@@ -1,5 +1,5 @@
 #pragma once
-// JSON laid out as a person writes a scenario: a line for each member of the whole, a line for each
+// JSON laid out as a person writes a scenario: a line for each top-level member, a line for each
 // object of a list, and lines of at most 100 characters where no single text is longer. Pure.
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace dogfs::sim {
 
-// Of an object. Ends with a line break.
+// Formats a JSON object. The result ends with a line break.
 std::string lay_out(const nlohmann::ordered_json& whole);
 
 }  // namespace dogfs::sim

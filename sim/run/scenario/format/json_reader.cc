@@ -46,7 +46,7 @@ bool is_of_bare_word(char byte) {
          (byte >= 'A' && byte <= 'Z') || std::string_view("_-+.$").contains(byte);
 }
 
-// In quotes, with escapes, and not too long for a message.
+// Quotes and escapes `text`, shortened to fit in a message.
 std::string quoted_briefly(std::string_view text) {
   const std::string brief =
       std::string(text.substr(0, kQuotedBytesMax)) + (text.size() > kQuotedBytesMax ? "..." : "");
@@ -136,7 +136,7 @@ class JsonReader {
     return read_brackets(depth + 1);
   }
 
-  // A number, true, false or null.
+  // Parses a number, true, false or null.
   Result<json> read_word() {
     const std::string_view word = bare_word();
     if (word.empty()) return fail(unexpected("a value"));
@@ -183,14 +183,14 @@ class JsonReader {
     return mistake(begin, "this text has no closing \" on its line");
   }
 
-  // An object or a list.
+  // Parses an object or a list.
   Result<json> read_brackets(size_t depth) {
     const size_t opened = at_;
     const bool object = text_[at_++] == '{';
     const char closer = object ? '}' : ']';
     const size_t path_size = path_.size();
     json whole = object ? json::object() : json::array();
-    std::map<std::string, size_t> keys;  // with their offsets
+    std::map<std::string, size_t> keys;  // the keys seen so far, with their offsets
     for (;;) {
       TRY_VOID(skip_blanks());
       if (take(closer)) return whole;
@@ -254,10 +254,10 @@ class JsonReader {
   }
 
   const std::string_view text_;
-  const std::string_view sought_;  // a path
+  const std::string_view sought_;  // the JSON path whose position is wanted
   size_t at_ = 0;
   size_t found_at_ = 0;
-  std::string path_ = "$";  // of the value that is being read
+  std::string path_ = "$";  // the JSON path of the value that is being read
 };
 
 }  // namespace

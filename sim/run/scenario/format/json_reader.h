@@ -16,11 +16,11 @@ namespace dogfs::sim {
 inline constexpr size_t kJsonBytesMax = 4 << 20;
 inline constexpr size_t kJsonDepthMax = 32;
 
-// kInvalid, with a message that follows a file's name: "line 3, column 7: a comma is missing ...".
+// Fails with kInvalid and a message like "line 3, column 7: a comma is missing ...".
 Result<nlohmann::json> read_json(std::string_view text);
 
-// "line 3, column 7" of the member "$.faults[2].for", or of the nearest member that holds it.
-// read_json() has taken the text.
+// Returns the position, like "line 3, column 7", of a member such as "$.faults[2].for", or of its
+// nearest enclosing member. read_json() must have accepted `text`.
 std::string place_in_json(std::string_view text, std::string_view path);
 
 }  // namespace dogfs::sim

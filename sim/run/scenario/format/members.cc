@@ -257,12 +257,12 @@ void course_members(Fields field, Scenario& scenario) {
   field("until", scenario.until);
 }
 
-// A fault is a member named `key`. That of a disk also says which `disk_fault`.
+// How JSON spells a fault: as a member named `key`, plus `disk_fault` for a disk fault.
 struct FaultForm {
   FaultKind kind;
   const char* key;
   const char* disk_fault = "";
-  const char* amount = nullptr;  // of a disk fault
+  const char* amount = nullptr;  // the name of the member with a disk fault's amount
   uint64_t usual_amount = 0;
 };
 
@@ -307,7 +307,7 @@ bool has_details(FaultKind kind) {
          kind != FaultKind::kNewAddress && !changes_build(kind);
 }
 
-// Those of the object that the key of a fault names.
+// Reads or writes the members of the object under a fault's key.
 void detail_members(Fields field, Fault& fault) {
   constexpr std::string_view kDirections[] = {"both", "in", "out"};
   if (fault.kind == FaultKind::kPartition) {

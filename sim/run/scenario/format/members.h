@@ -1,6 +1,6 @@
 #pragma once
 // The members of a scenario file, named once for reading and for writing. Pure.
-// scenarios/schema.json describes the same members, and a test holds the two together.
+// scenarios/schema.json describes the same members, and a test checks that both agree.
 
 #include <string>
 
@@ -10,9 +10,9 @@
 
 namespace dogfs::sim {
 
-// Of a value that fits the schema.
+// Converts JSON to a scenario. `file` must match the schema.
 Scenario scenario_from(const nlohmann::ordered_json& file);
-// Without the members that have their default.
+// Converts a scenario to JSON, omitting the members that have their default value.
 nlohmann::ordered_json json_of(const Scenario& scenario);
 
 }  // namespace dogfs::sim

@@ -1,6 +1,6 @@
 #pragma once
-// What the schema of scenarios cannot say: nodes that exist, a policy that the cluster can hold,
-// times in their order. Pure.
+// Validates what the scenario schema cannot express: that nodes exist, that the cluster can hold
+// the storage policy, and that times are in order. Pure.
 
 #include <optional>
 
@@ -9,7 +9,7 @@
 
 namespace dogfs::sim {
 
-// The first mistake; nothing: the scenario can be run.
+// Returns the first mistake, or nothing if the scenario can be run.
 std::optional<Mismatch> find_nonsense(const Scenario& scenario);
 
 }  // namespace dogfs::sim

@@ -1,7 +1,7 @@
 #pragma once
 // AgedFiles: the files of an aging cluster, and the changes that users make to them. It remembers
 // the bytes of each file. A file whose change has failed is forgotten, because the change may or
-// may not have happened. Lives in the process of its desk; one thread.
+// may not have happened. Lives in an operator's process; one thread.
 
 #include <cstdint>
 #include <functional>
@@ -19,27 +19,27 @@ class AgedFiles {
  public:
   AgedFiles(const RunContext& run, Desk desk);
 
-  // These three try until they succeed.
+  // These three methods retry until they succeed.
   Task<> make_directories();
-  Task<> store_missing();  // until there are Aging::files
+  Task<> store_missing();  // stores files until their number is Aging::files
   Task<> convert(placement::Policy policy);
 
-  // The changes of one month: files are removed, cut and copied; a log and a versioned file grow.
+  // Makes a month's changes: removes, truncates and copies files; grows a log and a versioned file.
   Task<> churn();
-  // Removes this share of the files, past the trash.
+  // Removes this percentage of the files, bypassing the trash.
   Task<> thin_out(uint32_t percent);
   // Stores one more file, which has blocks of its own unless it may be packed.
   Task<Result<void>> store(uint64_t length, bool pack);
   // The path of a file that has not been converted yet; empty if there is none.
   std::string find_unconverted(const metadata::StateMachine& state) const;
-  // Adds a violation for a file that has other bytes, or cannot be read.
+  // Adds a violation for a file that has wrong bytes, or cannot be read.
   Task<> read_all();
 
  private:
   struct File {
     std::string path;
     uint64_t length = 0;
-    uint64_t number = 0;  // for make_bytes()
+    uint64_t number = 0;  // the seed of the content, for make_bytes()
   };
 
   Task<> repeat(size_t times, std::function<Task<>()> work);

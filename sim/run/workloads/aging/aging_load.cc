@@ -16,17 +16,17 @@
 namespace dogfs::sim {
 namespace {
 
-// Garbage, a rewrite and the garbage of that rewrite each wait for a skip of their own.
+// Garbage, a rewrite and the garbage of that rewrite each need a separate time skip.
 constexpr int kSkipsPerMonth = 3;
 constexpr Duration kAgingMonth = std::chrono::months(1);
 constexpr Duration kWorkAfterSkip = 2s;
 constexpr int kLooksInVainMax = 40;
 constexpr uint64_t kLedgerErrorPercentMax = 2;
 constexpr uint64_t kFillerBytes = 64 * limits::kKiB;
-constexpr uint64_t kRoomBeforeFull = 64 * limits::kKiB;  // of each server
+constexpr uint64_t kRoomBeforeFull = 64 * limits::kKiB;  // free bytes per server
 constexpr uint32_t kRemovedWhenFullPercent = 60;
 constexpr uint64_t kOverheadPerShard = chunk::kShardFooterBytes + 64;  // with checksums and index
-// Identity and probes of a disk, and the footers of a few shards: these matter in tiny runs.
+// Allows for a disk's identity and probe files and a few shard footers, which matter in tiny runs.
 constexpr uint64_t kFixedBytesPerDisk = 16 * limits::kKiB;
 
 class AgingLoad final : public WorkloadRun {
@@ -49,7 +49,7 @@ class AgingLoad final : public WorkloadRun {
   }
 
  private:
-  // Says what is still wrong; empty: nothing.
+  // A check that describes a remaining problem, or returns "" if there is none.
   using Look = std::function<Task<std::string>()>;
 
   Task<> live(Desk desk) {
@@ -75,7 +75,7 @@ class AgingLoad final : public WorkloadRun {
     verified_ = true;
   }
 
-  // The months pause while the run waits for all replicas to be level.
+  // No time is skipped while the run waits for all replicas to catch up.
   Task<> skip(Env& env, Duration time) {
     while (stopped_ && !verifying_) co_await env.sleep(100ms);
     cluster_.world().trace().act("aging-checker", "lets {} hours pass", time / 1h);
@@ -84,8 +84,8 @@ class AgingLoad final : public WorkloadRun {
     co_await env.sleep(kWorkAfterSkip);
   }
 
-  // Lets hours pass until nothing is wrong. Looks count once the faults and the other clients have
-  // ended, and while the disks get no emptier. A cluster that stays broken promises nothing.
+  // Skips hours until `look` finds no problem. A failed check counts only after faults and other
+  // clients have ended, and while disk usage is not falling. Does nothing with permanent faults.
   Task<> demand(Env& env, Look look, Duration longer = {}) {
     if (!run_.scenario.lasting.empty() || !run_.scenario.expect.durable) co_return;
     uint64_t least = UINT64_MAX;
@@ -99,8 +99,9 @@ class AgingLoad final : public WorkloadRun {
     }
   }
 
-  // Other programs leave little room, and users take the rest. Then they remove files here and
-  // there. The other programs take each byte that is freed, so the rewriter has only the reserve.
+  // Other programs leave little free space, and users take the rest. Then they remove files here
+  // and there. The other programs take each byte that is freed, so the rewriter has only the
+  // reserve.
   Task<> live_with_full_disks(Env& env, AgedFiles& files) {
     co_await demand(env, [this] { return look_at_raw_bytes("before the disks fill up"); });
     leave_room(kRoomBeforeFull);
@@ -125,7 +126,7 @@ class AgingLoad final : public WorkloadRun {
     co_await env.sleep(kWorkAfterSkip);
   }
 
-  // Beside the reserve of each server. A fault may have made its disk smaller for a while.
+  // Leaves `bytes` free beyond each server's reserve. A fault may have shrunk its disk for a while.
   void leave_room(uint64_t bytes) {
     for (Host* host : cluster_.chunk()) {
       DiskImage& disk = host->disk_image();

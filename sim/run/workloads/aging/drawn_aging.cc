@@ -36,7 +36,7 @@ Scenario draw_aging_scenario(uint64_t seed) {
   aging.months = number(3, 5);
   aging.churn_percent = number(10, 40);
   if (random.chance(1, 2)) aging.trash = std::chrono::days(number(1, 40));
-  // Any two neighbouring runs have full disks and a conversion between them.
+  // Any two consecutive aging runs together cover full disks and a conversion.
   if (turn % 5 != 4) aging.full_in = number(1, aging.months);
   if (turn % 3 != 2) {
     aging.policy = random.chance(3, 4) ? "rs-4-2" : "rs-3-3";

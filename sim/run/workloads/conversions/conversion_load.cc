@@ -68,7 +68,7 @@ class ConversionLoad final : public WorkloadRun {
     metadata::Attributes attributes;
   };
 
-  // No wider and no weaker than the cluster's own, so that the fault budget holds.
+  // Picks a policy no wider and no weaker than the cluster's, so that the fault budget holds.
   placement::Policy draw_policy(bool stronger) {
     const uint32_t m = usual_.parity_shards() + (stronger && usual_.data_shards() > 1 ? 1 : 0);
     const uint64_t k = random_.between(1, usual_.width() - m);
@@ -103,7 +103,7 @@ class ConversionLoad final : public WorkloadRun {
     verified_ = true;
   }
 
-  // A file counts only if the outcomes of all its changes are known.
+  // A file is checked only if the outcomes of all its changes are known.
   Task<> add_files(Desk desk) {
     nodes::Client& client = desk.client;
     if (!co_await client.make_directory(kConvertedFiles, true, {})) co_return;
@@ -180,7 +180,7 @@ class ConversionLoad final : public WorkloadRun {
     }
   }
 
-  // Empty: nothing is left to do.
+  // Describes the conversion work that remains, or returns "" if there is none.
   std::string find_unfinished(const placement::Policy& policy) const {
     if (const metadata::Counters left = tables().local().counters(); left.conversions > 0)
       return fmt::format("a conversion has not ended; {} blocks are marked",
@@ -208,7 +208,7 @@ class ConversionLoad final : public WorkloadRun {
     return "";
   }
 
-  // A cluster that stays short of servers converts nothing, but must still give the bytes.
+  // A cluster that stays short of servers converts nothing, but must still serve reads.
   Task<> finish(Desk desk) {
     if (!run_.scenario.expect.durable || files_.empty()) co_return;
     const Cluster& cluster = run_.simulation->cluster;
@@ -264,7 +264,7 @@ class ConversionLoad final : public WorkloadRun {
   bool verified_ = false;
 };
 
-// Smaller files pay for the time that the conversions take.
+// Uses smaller files, to make up for the time that the conversions take.
 void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
   Random random = Random(seed).fork("conversions");
   ClusterShape& shape = scenario.cluster;

@@ -97,7 +97,7 @@ Task<Result<void>> KeyLoad::set_up(nodes::Client& client) {
   co_return Result<void>();
 }
 
-// As the manual tells it. A rotation that was cut off goes on where it was.
+// Rotates the master key as the manual describes. An interrupted rotation resumes where it was.
 Task<Result<void>> KeyLoad::rotate_master_key(Desk desk) {
   Env& env = desk.env;
   nodes::Client& client = desk.client;
@@ -123,8 +123,8 @@ Task<Result<void>> KeyLoad::rotate_master_key(Desk desk) {
   co_return Result<void>();
 }
 
-// Either the new key overwrites every file, so that the rotation depends on the servers' memory,
-// or one server is forgotten.
+// Either the new key overwrites every key file, so that the rotation depends on the servers'
+// memory, or one server is forgotten.
 Task<Result<void>> KeyLoad::rotate_with_mishap(Desk desk, std::string former_text) {
   MasterKeyFiles& files = cluster_.master_key_files();
   if (desk.env.random().chance(1, 2)) {

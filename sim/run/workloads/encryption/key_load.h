@@ -20,7 +20,7 @@ class KeyLoad {
   KeyLoad(Cluster& cluster, Duration until, ReadRecord& record);
 
   void start();
-  // The directory is encrypted.
+  // Whether encryption has been enabled on the directory.
   bool is_set_up() const { return set_up_; }
   void verify() { verifying_ = true; }
   bool verified() const { return verified_; }
@@ -42,8 +42,8 @@ class KeyLoad {
   const Duration until_;
   ReadRecord& record_;
   Host* host_ = nullptr;
-  std::string new_master_key_;     // while a rotation is under way
-  std::vector<std::string> keys_;  // master keys and keys of the ring, plain
+  std::string new_master_key_;     // set while a rotation is in progress
+  std::vector<std::string> keys_;  // the master keys and the key ring's keys, in plaintext
   bool set_up_ = false;
   bool searching_ = false;
   bool verifying_ = false;

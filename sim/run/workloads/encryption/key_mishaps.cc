@@ -48,7 +48,7 @@ class KeyMishap {
     files_.replace(server, is_lost ? "" : crypto::to_hex(crypto::view(foreign)));
   }
 
-  // A paused process belongs to the fault that will resume it.
+  // Does not restart a paused process, since the fault that paused it will resume it.
   void restart(Host& server) {
     cluster_.world().after(0s, [&cluster = cluster_, &server] {
       if (server.up() && !server.process()->paused() && !cluster.is_excused(server))
@@ -57,8 +57,8 @@ class KeyMishap {
     ++record_.tally["key_mishaps.restarts"];
   }
 
-  // The files stay the same during the question. A process that had read a key before, and still
-  // runs afterwards, had that key when it answered.
+  // The key files do not change during the status request. A process that had read a key before,
+  // and still runs afterwards, had that key when it answered.
   Task<Result<nodes::GroupView>> ask_status() {
     const MasterKeyFiles before = files_;
     CO_TRY(group, co_await nodes::examine_metadata(desk_.env, desk_.client, desk_.admin));
@@ -113,7 +113,7 @@ class KeyMishap {
     });
   }
 
-  // A rotation whose answer was lost may still move the ring, but only to a key of the right text.
+  // A rotation whose reply was lost may still re-encrypt the ring, but only under a correct key.
   Task<> plan_removal(Host& chosen, uint64_t master) {
     if (!files_.has(chosen, master) || others_have_file(chosen, master)) co_return;
     ++record_.tally["key_mishaps.last_file"];

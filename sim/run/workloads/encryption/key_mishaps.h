@@ -7,7 +7,7 @@
 
 namespace dogfs::sim {
 
-// The caller restores the files. An error: the cluster did not answer.
+// The caller must restore the key files. Returns an error if the cluster did not answer.
 Task<Result<void>> suffer_key_mishap(Desk desk, Cluster& cluster, ReadRecord& record);
 
 }  // namespace dogfs::sim

@@ -15,7 +15,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Has its directory encrypted when the upload has begun.
+// A byte source that enables encryption on its target directory once the upload has begun.
 class OvertakenSource final : public nodes::ByteSource {
  public:
   OvertakenSource(nodes::Client& client, std::string directory)
@@ -34,7 +34,7 @@ class OvertakenSource final : public nodes::ByteSource {
   bool ended_ = false;
 };
 
-// A probe gives an error if it was refused, or did not get so far.
+// Each probe returns an error if its forbidden request was refused, or was never sent.
 class KeyProbes {
  public:
   KeyProbes(Env& env, const nodes::ClientOptions& options, ReadRecord& record)
@@ -62,7 +62,7 @@ class KeyProbes {
         {"a put was taken with a forged field in its grant", &KeyProbes::forge_grant},
         {"a user rewrote a file", &KeyProbes::rewrite_as_user},
     }};
-    // In turn, so that one run has them all.
+    // Runs the probes in rotation, so that one run covers them all.
     const Probe probe = kProbes[record_.tally["encryption_probes"]++ % kProbes.size()];
     if (co_await (this->*probe.second)())
       record_.violations.add(Oracle::kSecrecy, "in an encrypted directory, {}", probe.first);
@@ -73,7 +73,7 @@ class KeyProbes {
     return fmt::format("{}/{}", directory, ++record_.last_number);
   }
 
-  // The search of the disks judges it.
+  // The later search of the disks detects whether this put stored plaintext.
   Task<> put_unwarned() {
     nodes::MemorySource source(make_marked_bytes(env_.random().chance(1, 2) ? 100 : 70'000, 2));
     if (co_await client_.put(new_path(), source, {})) ++record_.tally["unwarned_puts"];
@@ -149,7 +149,7 @@ class KeyProbes {
         .reference;
   }
 
-  // The key of the ring, the nonce and the proof; borrow_key() forges the user.
+  // Forges a grant's ring key, nonce and proof in turn; borrow_key() forges the user.
   Task<Result<void>> forge_grant() {
     CO_TRY(genuine, co_await granted_key(session_));
     std::vector<metadata::KeyReference> forged(3, genuine);

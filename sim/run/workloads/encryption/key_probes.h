@@ -8,10 +8,10 @@
 
 namespace dogfs::sim {
 
-// The KeyLoad stores it, and nobody changes it.
+// Returns the path of a file that KeyLoad stores and that never changes.
 std::string first_encrypted_file();
 
-// One probe, drawn, by a new client.
+// Runs one randomly chosen probe with a new client.
 Task<> probe_encryption(Env& env, nodes::ClientOptions options, ReadRecord& record);
 
 }  // namespace dogfs::sim

@@ -23,7 +23,7 @@ constexpr Duration kRewriteRoundPause = 5s;
 // The manual's promise, repeated here: clients follow a rotation within this time.
 constexpr Duration kRotationFollowedWithin = 1s;
 
-// The life of one bucket. A step that faults make fail ends the round without a verdict.
+// One test round on one bucket. If faults make a step fail, the round ends unchecked.
 class RewriteRound {
  public:
   RewriteRound(Env& env, nodes::Client& client, ReadRecord& record, KeyStreams& streams)
@@ -117,7 +117,7 @@ class RewriteRound {
     CO_TRY(file, co_await client_.attributes(path(name)));
     CO_TRY(location, co_await client_.locate({file.home, file.id}, 0));
     judge_keys(name, location, "its put");
-    // Without these two the client gives the stored bytes.
+    // Without the plain length and the segments, the client returns the stored ciphertext.
     location.plain_length.reset();
     location.segments.clear();
     nodes::MemorySink stored;
@@ -208,7 +208,7 @@ class RewriteRound {
   ReadRecord& record_;
   KeyStreams& streams_;
   const std::string top_;
-  uint32_t newest_ = 0;  // version of the key
+  uint32_t newest_ = 0;  // the newest version of the key
   Result<Buffer> overwritten_ = fail(Code::kUnavailable, "no file was overwritten");
 };
 

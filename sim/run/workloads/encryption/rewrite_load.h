@@ -15,7 +15,7 @@ class RewriteLoad {
   RewriteLoad(Cluster& cluster, Duration until, ReadRecord& record);
 
   void start();
-  // No further round begins.
+  // Prevents further rounds of rewriting from starting.
   void stop() { until_ = {}; }
   bool verified() const { return ended_; }
 

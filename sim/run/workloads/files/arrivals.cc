@@ -18,7 +18,7 @@ class Arrivals {
       : user_(user), load_(load), gaps_(random.fork("arrivals")), source_(load, client, random) {}
 
   Task<> arrive(Nursery& operations, std::function<bool()> over) {
-    // By the schedule, so that a late wake-up does not lower the rate.
+    // Times arrivals by the schedule, so that a late wake-up does not lower the rate.
     Instant next = std::max(Instant(load_.from), user_.now());
     for (;;) {
       next += draw_gap();

@@ -1,8 +1,8 @@
 #pragma once
-// Arrivals: the operations of a client whose workload has a rate. They begin when their time has
-// come, whether or not earlier ones were answered, so a storm can build up. One that finds
-// `under_way_max` others under way enters the history as refused, and is not sent. The same in the
-// simulator and beside real servers.
+// Arrivals: the operations of a client whose workload has a rate. They begin on schedule, whether
+// or not earlier ones were answered, so overload can build up. An operation that finds
+// `under_way_max` others in flight enters the history as refused, and is not sent. Works in the
+// simulator and with real servers.
 
 #include <cstdint>
 #include <functional>
@@ -15,9 +15,9 @@ namespace dogfs::sim {
 
 class User;
 
-// From the workload's beginning until `over`; then waits for the operations under way. Each
-// operation has a user of its own, who shares the client of `user`. `client` is its number in the
-// history.
+// Issues operations from the workload's beginning until `over`; then waits for those in flight.
+// Each operation has a user of its own, who shares the client of `user`. `client` is that client's
+// number in the history.
 Task<> ask_at_rate(User& user, Workload load, uint32_t client, Random random,
                    std::function<bool()> over);
 

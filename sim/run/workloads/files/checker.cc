@@ -11,7 +11,7 @@ namespace dogfs::sim {
 namespace {
 
 constexpr Duration kCheckerPause = 200ms;
-// Reads of the healed cluster are tried so often.
+// The maximum number of attempts for a read in the healed cluster.
 constexpr int kTriesMax = 5;
 
 Result<Content> read_by(const Operation& get) {
@@ -80,7 +80,7 @@ Task<> Checker::try_everything() {
   truncate.cut_to = 70;
   Operation concatenate = ask(Act::kConcatenate, renamed);
   concatenate.sources = {copied};
-  // Whatever quotas the load has left.
+  // Removes any quota that the workload has left.
   co_await insist(ask(Act::kSetQuota, top_directory(kQuotaDirectory)), {});
   co_await insist(put, bytes);
   co_await insist(copy, {});
@@ -103,7 +103,7 @@ Task<> Checker::try_everything() {
   co_await insist(remove, {});
 }
 
-// A directory of which nothing may come in, until it may.
+// Checks that a quota blocks new entries in a directory until the quota is lifted.
 Task<> Checker::try_quota(std::string directory) {
   Operation quota;
   quota.client = kNumber;
@@ -114,7 +114,7 @@ Task<> Checker::try_quota(std::string directory) {
   quota.quota.entries = 0;
   co_await insist(quota, {});
   make.path = directory + "/refused";
-  co_await user_.perform(make, {});  // or the oracles will say so
+  co_await user_.perform(make, {});  // must be refused, which the oracles check
   quota.quota = {};
   co_await insist(quota, {});
   make.path = directory + "/made";
@@ -124,7 +124,7 @@ Task<> Checker::try_quota(std::string directory) {
   co_await insist(make, {});
 }
 
-// Asks until it is answered; a refusal for now may pass.
+// Retries the request until it is answered, since a refusal may be temporary.
 Task<size_t> Checker::ask(Act act, std::string path) {
   Operation operation;
   operation.client = kNumber;
@@ -146,7 +146,7 @@ Task<> Checker::read_everything(FinalReads& reads) {
   }
 }
 
-// What a refused listing hides is missing from the tree, and so demanded.
+// Entries under a refused listing are missing from `tree`, so the oracle reports them.
 Task<> Checker::walk_everything(std::set<std::string> left_out, FinalTree& tree) {
   std::vector<std::string> directories{""};
   while (!directories.empty()) {

@@ -1,8 +1,8 @@
 #pragma once
-// Checker: the user who makes the first directories of a run, sees all the time that the metadata
-// servers answer, and when everything has healed, that every kind of operation works, that every
-// acknowledged file can be read, and what there is at all. It needs a client alone: the cluster may
-// be a simulated one or a real one. Who runs it bounds the time.
+// Checker: the client that creates a run's first directories and keeps probing the metadata
+// servers. After the faults it checks that every kind of operation works, reads every acknowledged
+// file, and lists the whole tree. It needs only a client, so the cluster may be simulated or real.
+// The caller enforces time limits.
 
 #include <cstdint>
 #include <set>
@@ -24,20 +24,21 @@ class User;
 
 class Checker {
  public:
-  static constexpr uint32_t kNumber = 0;  // the client of its operations
+  static constexpr uint32_t kNumber = 0;  // the checker's client number in the history
 
-  explicit Checker(User& user);  // which outlives it
+  explicit Checker(User& user);  // `user` must outlive this object
 
-  // Those that OperationSource fills.
+  // Creates the top directories that OperationSource uses.
   Task<> make_directories();
-  // Once; by turns a read and a change: each needs a leader, and the change a quorum's disks.
+  // Sends one probe, alternating reads and changes. Both need a leader, and a change also needs the
+  // disks of a quorum.
   Task<> probe();
-  // Repeats the operation, as a new one each time, until it is done.
+  // Retries the operation, as a new operation each time, until it succeeds.
   Task<> insist(Operation operation, Buffer bytes);
   Task<> try_everything();
-  // What was acknowledged.
+  // Reads every file whose write was acknowledged.
   Task<> read_everything(FinalReads& reads);
-  // What is below the root; if given, one directory is left for others to judge.
+  // Lists the whole tree, except the directories in `left_out`, which other oracles check.
   Task<> walk_everything(std::set<std::string> left_out, FinalTree& tree);
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
 // A lane of a client: operations of a workload, one after the other. A client has as many lanes as
-// its workload says it asks at once. The operations of a workload with a rate overlap instead
+// Workload::at_once says. The operations of a workload with a rate overlap instead
 // (files/arrivals.h).
 
 #include <cstdint>
@@ -14,8 +14,8 @@ namespace dogfs::sim {
 
 class User;
 
-// From the workload's beginning until `over`, which is asked before each. `client` is its number in
-// the history. The user outlives it.
+// Performs operations one at a time until `over` returns true. `client` is the client's number in
+// the history. `user` must outlive the task.
 Task<> ask_in_turn(User& user, Workload load, uint32_t client, Random random,
                    std::function<bool()> over);
 

@@ -35,14 +35,14 @@ class Load final : public WorkloadRun {
     return !stopping_ && !clients_.empty() &&
            record_.done_by_clients < scenario_.expect.operations_min;
   }
-  // Clients end after the operation they are in.
+  // Makes each client stop after its current operation.
   void stop() override { stopping_ = true; }
   bool ended() const override { return running_.empty(); }
-  // The checker tries everything and reads everything.
+  // Makes the checker try every kind of operation and read every file.
   void verify() override { verifying_ = true; }
   bool verified() override { return verified_; }
 
-  // In load_verdict.cc.
+  // Defined in load_verdict.cc.
   void judge(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
   void sample(std::vector<Sample>& samples) const override {
@@ -52,7 +52,7 @@ class Load final : public WorkloadRun {
 
  private:
   static constexpr const char* kChecker = "checker";
-  // In a healed cluster that does not wait with it.
+  // The deadline for compaction in a healed cluster that does not delay it.
   static constexpr Duration kCompactedWithin = 60s;
 
   struct Client {

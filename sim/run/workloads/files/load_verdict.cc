@@ -51,7 +51,7 @@ void count_rarer_acts(const History& history, Tally& tally) {
     tally["joins"] += done && operation.act == Act::kConcatenate ? 1 : 0;
     tally["quotas_set"] += done && operation.act == Act::kSetQuota ? 1 : 0;
     const bool full = operation.code == Code::kNoSpace;
-    tally["full_refusals"] += full && operation.position ? 1 : 0;  // by a quota, in the log
+    tally["full_refusals"] += full && operation.position ? 1 : 0;  // refused by a quota
     tally["full_disk_refusals"] += full && !operation.position ? 1 : 0;
     tally["attributes_set"] += done && operation.act == Act::kSetAttributes ? 1 : 0;
     tally["labels_set"] += done && !operation.change.labels.empty() ? 1 : 0;
@@ -72,13 +72,13 @@ void Load::judge(const RunEvidence& evidence) {
                                         scenario_.expect.linearizable ? violations : unheard);
   judge_history(history, evidence);
   if (scenario_.expect.durable && scenario_.within_budget) check_damage(history, violations);
-  // A loss may be the reason why the checker did not come to an end.
+  // Lost data may be the reason why the checker did not finish.
   if (scenario_.expect.durable && !verified_ && evidence.log->is_whole())
     simulation.lookout.losses().judge(violations);
   if (simulation.cluster.keyring().secure())
     check_clients_served(history, healed_ == kNever ? kNever : healed_ + kAnsweredWithin,
                          violations);
-  // The checker has waited so long.
+  // The checker has already waited kCompactedWithin for compaction.
   if (compacts_soon() && quiet_)
     simulation.census.judge_compaction(machines_.now(), kCompactedWithin);
   if (set_up_) judge_availability(history);
@@ -119,7 +119,7 @@ void Load::judge_history(const History& history, const RunEvidence& evidence) {
   if (expect.durable && verified_) check_durability(history, final_reads_, violations, lost_at);
 }
 
-// While any clients work, the checker's probes are answered, and the leader stays.
+// While any client works, the checker's probes must be answered and the leader must not change.
 void Load::judge_availability(const History& history) {
   const Instant until = std::min(Instant(loads_until(scenario_)), machines_.now());
   const auto& disturbances = run_.simulation->injector.disturbances();

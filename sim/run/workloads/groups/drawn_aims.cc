@@ -49,7 +49,7 @@ class AimDraw {
       stall.exempt = true;
     }
   }
-  // Long enough for a RemovalTrial.
+  // Keeps a server down long enough for a RemovalTrial.
   void long_absence() {
     add(between(latest_ / 3, latest_ - 3s), FaultKind::kKill, "group:leader", between(5s, 6s));
   }

@@ -1,6 +1,6 @@
 #pragma once
-// Draws the faults that aim at the steps of a partitioned run (../aimed_faults.h).
-// Pure; it has a random stream of its own, so the other draws of a seed stay as they are.
+// Generates the faults that target the protocol steps of a partitioned run (../aimed_faults.h).
+// Pure; it has a random stream of its own, so the other random choices of a seed stay as they are.
 
 #include "core/base/random.h"
 #include "sim/run/scenario/scenario.h"

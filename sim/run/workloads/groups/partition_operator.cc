@@ -84,7 +84,7 @@ Task<> PartitionOperator::split_once() {
   if (!made) env_.log().info("the split at {} failed: {}", planned->at, made.error());
 }
 
-// To any voters of the root group, which is the first row.
+// Moves a group to random voters of the root group, which is the first row of `shown`.
 Task<> PartitionOperator::move_one(proto::ChangeGroupsReply shown) {
   std::vector<uint32_t> servers;
   servers.reserve(shown.groups[0].voters.size());

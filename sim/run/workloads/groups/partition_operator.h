@@ -16,24 +16,24 @@
 
 namespace dogfs::sim {
 
-// Asks the root group's leader. Errors as of MetadataCalls::ask.
+// Sends the request to the root group's leader. Fails like MetadataCalls::ask.
 Task<Result<proto::ChangeGroupsReply>> ask_about_groups(nodes::MetadataCalls& calls,
                                                         proto::ChangeGroupsRequest request);
 
 class PartitionOperator {
  public:
-  static constexpr size_t kVoters = kVotersKept;  // of a group that it has moved
+  static constexpr size_t kVoters = kVotersKept;  // the voters of a group after a move
 
-  // `rpc` outlives it and is run by its owner. `splits` is called before each split and when that
-  // was answered: a split may move the leadership of the group.
+  // `rpc` must outlive this object and is run by its owner. `splits` is called before each split
+  // and after its reply: a split may move the leadership of the group.
   PartitionOperator(Env& env, rpc::Client& rpc, std::vector<Address> metadata, Partitioning plan,
                     std::function<void()> splits);
 
-  // Before the load. With an early plan it returns when all groups are there.
+  // Call before the workload starts. With Partitioning::early, returns once all groups exist.
   Task<> prepare();
-  // One act at a time, until `*done`. When it returns, the cluster does not split by itself.
+  // Performs one action at a time until `*done`. Automatic splitting is off when it returns.
   Task<> work(const bool* done);
-  uint64_t moves() const { return moves_; }  // that were begun
+  uint64_t moves() const { return moves_; }  // the number of group moves started
 
  private:
   Task<> split_once();

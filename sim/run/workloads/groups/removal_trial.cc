@@ -20,7 +20,7 @@ constexpr Duration kLookForRiskEvery = 100ms;
 // In ticks of Raft. A leader counts a member as heard for ten ticks.
 constexpr int kTicksUntilRiskIsKnown = 30;
 constexpr int kTicksBetweenRemovals = 20;
-// The status of a group counts for so long.
+// The time for which a group's last reported status stays valid.
 constexpr Duration kRiskKnownAfterMin = 1500ms;
 
 }  // namespace

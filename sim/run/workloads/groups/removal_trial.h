@@ -3,9 +3,9 @@
 // majority, because another member is down. The root group could spare that server. The request is
 // a dry run, which passes the same checks as a removal.
 //
-// The leader learns of a silent member late, and a delayed message may mislead it for a moment. So
-// the trial begins when the risk has lasted for a while, and only two acceptances in a row are
-// reported, as kStatus. Owned by the PartitionLoad.
+// The leader learns of an unresponsive member late, and a delayed message may mislead it for a
+// moment. So the test begins when the risk has lasted for a while, and only two acceptances in a
+// row are reported, as kStatus. Owned by the PartitionLoad.
 
 #include <cstdint>
 #include <optional>
@@ -26,11 +26,11 @@ class RaftWatch;
 
 class RemovalTrial {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   RemovalTrial(const Cluster& cluster, const RaftWatch& watch, Violations& violations)
       : cluster_(cluster), watch_(watch), violations_(violations) {}
 
-  // Until `*done`.
+  // Attempts unsafe removals until `*done` is set.
   Task<> work(Desk desk, const bool* done);
   void count(Tally& tally) const { tally["risky_removals_refused"] = refused_; }
 
@@ -39,7 +39,7 @@ class RemovalTrial {
     GroupId group;
     std::vector<raft::Member> voters;
     std::vector<std::string> running;  // a bare majority of the voters
-    std::string leaver;                // one of `running`
+    std::string leaver;                // the server to remove; one of `running`
     bool operator==(const Risk&) const = default;
   };
 

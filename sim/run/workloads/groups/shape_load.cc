@@ -30,7 +30,7 @@ ListingKind draw_listing_kind(Random& random) {
   return kListingKinds[random.below(std::size(kListingKinds))];
 }
 
-// Nothing, a folder above the key, or the start of a name on its path.
+// Picks a listing prefix: empty, a folder above the key, or the start of a name on its path.
 std::string draw_prefix_of(Random& random, const std::string& key, ListingKind kind) {
   if (key.empty() || random.chance(2, 3)) return {};
   std::string prefix = key.substr(0, random.below(key.size()));
@@ -63,7 +63,7 @@ Task<> ShapeLoad::work(Desk desk) {
     // transactions.
     const bool quota_first = !cluster_.groups_await_upgrade();
     if (quota_first) co_await bucket.set_quota(&stopping_);
-    // One by one at the end, so that a group runs out of credit while the others have some left.
+    // The last keys go one by one, so that a group runs out of quota credit while others have some.
     const uint32_t keys = bucket.plan().keys;
     co_await fill(env, bucket, bucket.plan().quota ? 3 * keys / 4 : keys);
     co_await bucket.fill(keys, &stopping_);
@@ -82,7 +82,7 @@ Task<> ShapeLoad::work(Desk desk) {
   verified_ = true;
 }
 
-// The buckets of the time before the split get two thirds of their keys at once.
+// Buckets that are created before the split get two thirds of their keys at once.
 Task<> ShapeLoad::add_buckets(Desk desk, bool split) {
   const auto keys = static_cast<uint32_t>(plan_.names / (2 * std::size(kNameShapes)));
   for (const NameShape shape : kNameShapes) {

@@ -26,7 +26,7 @@ class ShapeLoad final : public WorkloadRun {
         violations_(run.violations),
         plan_(run.scenario.cluster.groups) {}
 
-  // Boots the client, which fills the buckets of the time before the split.
+  // Boots the client, which fills the buckets that must exist before the split.
   void set_up() override;
   bool is_set_up() const override { return set_up_; }
   void stop() override { stopping_ = true; }
@@ -36,7 +36,7 @@ class ShapeLoad final : public WorkloadRun {
   void count(Tally& tally) const override;
 
  private:
-  // A bucket that is filled.
+  // A filled bucket and its keys.
   struct Target {
     ShapedBucket* bucket;
     std::vector<std::string> keys;
@@ -48,7 +48,7 @@ class ShapeLoad final : public WorkloadRun {
   Task<> keep_racing(Env& env);
   Task<> start_races(Env& env, Nursery& races);
   Task<> race(Env& env, const Target* target);
-  // `writers`: those of the race that have not ended.
+  // `writers` counts the racing writers that are still running.
   static Task<> write_in_race(ShapedBucket& bucket, std::pair<std::string, std::string> keys,
                               uint32_t& writers);
   Task<> read_in_race(Env& env, ShapedBucket& bucket, std::string after, const uint32_t* writers);

@@ -16,7 +16,7 @@ constexpr char kOlderRank = '2';
 constexpr uint32_t kSecondVersionEvery = 4;
 constexpr uint64_t kRoomForWriters = 3;  // two writers need four entries
 
-// All characters of a name sort behind the slash, so that names and keys have the same order.
+// All characters of a name sort after the slash, so that names and keys have the same order.
 std::string shaped_key(NameShape shape, uint32_t number) {
   constexpr uint32_t kKeysOfFolder = 3;
   constexpr uint32_t kLevels = 6;
@@ -106,7 +106,7 @@ Task<Result<ShapedBucket::Stored>> ShapedBucket::put(std::string key, char rank)
   co_return fail(stored.error());
 }
 
-// A full disk has the code of a quota.
+// A full disk gives the same error code as an exceeded quota.
 void ShapedBucket::judge_refusal(BucketTimeline::Moment asked, const Error& error) {
   if (!error.is(Code::kNoSpace) || !error.message.contains("quota")) return;
   ++around_.tally["shaped_quota_refusals"];
@@ -115,7 +115,7 @@ void ShapedBucket::judge_refusal(BucketTimeline::Moment asked, const Error& erro
                          plan_.name, error);
 }
 
-// A new key that sorts right behind this key, in the same folder.
+// Returns a new key that sorts right after this key, in the same folder.
 std::string ShapedBucket::beside(const std::string& key) {
   return fmt::format("{}_{}", key, ++names_made_);
 }
@@ -129,7 +129,7 @@ Task<bool> ShapedBucket::move(Stored& stored, std::string key) {
   co_return moved || !moved.error().is(Code::kUnknown);
 }
 
-// By its version, where the bucket keeps versions: so no delete marker is left.
+// In a versioned bucket, deletes by version id, so that no delete marker is left.
 Task<> ShapedBucket::remove(Stored stored) {
   timeline_.remove(stored.file);
   const metadata::DeleteObject deletion{.name = {{plan_.name}, stored.key, stored.version}};
@@ -158,7 +158,7 @@ ShapedBucket::Listing ShapedBucket::listing(ListingKind kind, std::string prefix
   const bool delimited = kind != ListingKind::kKeys && kind != ListingKind::kVersions;
   const size_t slash = delimited ? after.find('/', prefix.size()) : std::string::npos;
   if (slash != std::string::npos) after.resize(slash + 1);
-  // Without a version id the listing goes on behind all versions of the key.
+  // Without a version id the listing resumes after all versions of the key.
   const bool behind_ranks = lists_versions(kind) && !after.empty() && !after.ends_with('/');
   return {.kind = kind,
           .range = {.prefix = std::move(prefix),
@@ -176,7 +176,7 @@ Task<Result<void>> ShapedBucket::ask_objects(Listing& listing, BucketTimeline::P
     const auto rank = metadata::find_label(object.labels, metadata::LabelKind::kTag, kRankTag);
     keys.push_back(page.versions ? ranked(object.key, rank.value_or("")) : object.key);
   }
-  // Entries that are out of order stay so.
+  // Merges without sorting, so that the oracle still sees entries that are out of order.
   std::ranges::merge(keys, listed.prefixes, std::back_inserter(page.entries));
   page.more = listed.more;
   listing.range.after = std::move(listed.last);
@@ -205,7 +205,7 @@ Task<Result<void>> ShapedBucket::next_page(Listing& listing) {
   const BucketTimeline::Moment asked = timeline_.ask();
   const auto answered = co_await (native ? ask_names(listing, page) : ask_objects(listing, page));
   if (!answered && !answered.error().is(Code::kNotFound)) co_return answered;
-  // A folder that is not found is judged as an empty page.
+  // A folder that is not found is checked as an empty page.
   auto wrong = timeline_.contradiction(asked, page);
   if (page.entries.size() > listing.range.limit) wrong = "it is too long";
   if (wrong)

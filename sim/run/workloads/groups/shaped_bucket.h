@@ -1,7 +1,7 @@
 #pragma once
 // ShapedBucket: one bucket with hundreds of empty files, and the calls that fill, change, list and
-// sum it. Each call tells the bucket's oracle (sim/check/groups/bucket_timeline.h), or is judged by
-// it. Node code; owned by the task of a client that no fault touches.
+// sum it. Each call is recorded in the bucket's oracle (sim/check/groups/bucket_timeline.h), or is
+// checked by it. Node code; owned by the task of a client that no fault touches.
 
 #include <cstdint>
 #include <string>
@@ -32,43 +32,43 @@ class ShapedBucket {
     NameShape shape = NameShape::kFlat;
     uint32_t keys = 0;
     bool versioned = false;
-    bool quota = false;  // of entries, which leaves the writers of a flat bucket little room
+    bool quota = false;  // sets an entry quota that a flat bucket's writers nearly exhaust
   };
-  // Outlive the bucket.
+  // The bucket's dependencies, which must outlive it.
   struct Surroundings {
     Env& env;
     nodes::Client& client;
     Violations& violations;
     Tally& tally;
   };
-  // A listing, and how far it has come.
+  // A paged listing and its current position.
   struct Listing {
     ListingKind kind = ListingKind::kKeys;
     metadata::KeyRange range;
-    std::string after = {};  // in the oracle's terms
+    std::string after = {};  // the last listed entry, as BucketTimeline spells it
     bool more = true;
   };
 
   ShapedBucket(Surroundings around, Plan plan) : around_(around), plan_(std::move(plan)) {}
 
-  // Tries until the bucket exists, or `*stop`.
+  // Retries until the bucket exists or `*stop` is set.
   Task<> create(const bool* stop);
   // Does nothing if the plan has no quota.
   Task<> set_quota(const bool* stop);
-  // Stores further keys until it has tried this many, or `*stop`. Several may run at a time.
+  // Stores keys until `keys` have been tried or `*stop` is set. Calls may run concurrently.
   Task<> fill(uint32_t keys, const bool* stop);
   const Plan& plan() const { return plan_; }
-  // The keys that stay to the end, ascending.
+  // Returns the keys that are never removed, in ascending order.
   std::vector<std::string> lasting_keys() const;
 
-  // Puts a file beside each of two lasting keys, moves the first beside the second, and removes
+  // Puts a file beside each of two permanent keys, moves the first beside the second, and removes
   // both. Each change waits for the answer to the change before.
   Task<> churn(std::string first, std::string second);
 
-  // `prefix` of kNative is empty, or a folder with its slash. `after` is empty, or a lasting key
-  // with that prefix.
+  // For kNative, `prefix` is empty, or a folder with its slash. `after` is empty, or a permanent
+  // key with that prefix.
   static Listing listing(ListingKind kind, std::string prefix, std::string after, uint32_t limit);
-  // These two judge an answer. After an error the same call may be made again.
+  // Both methods send a request and check its reply. They may be retried after an error.
   Task<Result<void>> next_page(Listing& listing);
   Task<Result<void>> sum();
 

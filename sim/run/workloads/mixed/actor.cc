@@ -113,7 +113,7 @@ std::string Actor::any_path(bool taken, const std::string& except) {
   }
 }
 
-// In an outage it only reads, because each change of unknown outcome uses up a workspace.
+// In an outage the client only reads, because each change of unknown outcome retires a workspace.
 Task<> Actor::take_turn() {
   if (!held_.empty() && !in_outage_) co_await use_held_file();
   std::vector<Workspace*> choices = workspaces_.in_use();

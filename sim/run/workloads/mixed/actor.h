@@ -14,11 +14,11 @@ namespace dogfs::sim::mixed {
 
 class Actor {
  public:
-  // An actor of Via::kS3 also uses REST. `operations` is null for the auditor, who serves nobody.
+  // An actor of Via::kS3 also uses REST. `operations` is null for the auditor, which is unmeasured.
   Actor(Env& env, Workspaces& workspaces, OperationLog* operations, std::string name, Via via,
         std::unique_ptr<Interface> interface);
 
-  // A few steps in one workspace.
+  // Performs a few steps in one workspace.
   Task<> take_turn();
   Task<> close_files();
   // Reads every path and every version, and tries to delete the retained versions; by S3.
@@ -44,7 +44,7 @@ class Actor {
   Task<> use_held_file();
 
   Action any_action();
-  // Mostly a path that has a file, or mostly a path that has none.
+  // Returns a random path that usually has a file if `taken`, and usually has none otherwise.
   std::string any_path(bool taken, const std::string& except = {});
 
   Env& env_;
@@ -54,7 +54,7 @@ class Actor {
   const Via via_;
   const std::unique_ptr<Interface> interface_;
   Random random_;
-  Workspace* workspace_ = nullptr;  // of this turn
+  Workspace* workspace_ = nullptr;  // the workspace of the current take_turn()
   std::vector<HeldFile> held_;
   bool in_outage_ = false;  // the last step failed
 };

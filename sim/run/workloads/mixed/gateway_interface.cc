@@ -1,4 +1,4 @@
-// Steps as requests of S3 and REST.
+// Performs the mixed workload's steps as S3 and REST requests.
 
 #include <memory>
 #include <string>
@@ -21,7 +21,7 @@ Ending ending_of_answer(const nodes::S3Answer& answer) {
   if (answer.status == 507 || answer.body.contains("<Code>QuotaExceeded"))
     return lack_of_space(answer.body) == model::Status::kQuotaExceeded ? Ending::kOverQuota
                                                                        : Ending::kUnknown;
-  // S3 and REST both say so when a fault has moved a clock.
+  // S3 and REST both give this message when a fault has moved a clock.
   if (answer.body.contains("correct the clock of the client")) return Ending::kFailed;
   if (answer.status >= 500 || answer.body.contains("<Code>RequestTimeout") ||
       answer.body.contains("<Code>IncompleteBody") ||

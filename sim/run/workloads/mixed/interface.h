@@ -1,6 +1,6 @@
 #pragma once
 // Interface: translates a step into the calls of one kind of client, and their result into the
-// step's ending. Node code; one step at a time.
+// step's outcome. Node code; one step at a time.
 
 #include <memory>
 
@@ -30,7 +30,7 @@ class Interface {
 
 // The arguments outlive the interface.
 std::unique_ptr<Interface> native_interface(nodes::Client& client);
-// S3 and REST.
+// Returns the interface that sends S3 and REST requests to a gateway.
 std::unique_ptr<Interface> gateway_interface(Env& env, Address gateway);
 std::unique_ptr<Interface> mount_interface(posix::Kernel& kernel);
 

@@ -20,7 +20,7 @@ namespace {
 constexpr const char* kMixedOperator = "mixed-operator";
 constexpr Duration kMixedPause = 200ms;
 constexpr Duration kMixedTimeout = 8s;
-// An election, and a client's attempt at a silent server.
+// Allows for an election, and for a client's timeout on an unresponsive server.
 constexpr Duration kMixedCalmAfter = 8s;
 
 mount::MountOptions mixed_mount_options(const ClusterShape& shape) {
@@ -84,7 +84,7 @@ void MixedLoad::add_clients(Machines::Part part, mixed::Via via) {
 
 void MixedLoad::start() { run_.machines.boot(kMixedOperator); }
 
-// The census stops at the first entry that no server has applied, whichever group it is of.
+// The merged log stops at the first entry, of any group, that no server has applied.
 mixed::GroupTables MixedLoad::committed_rows() const {
   if (run_.simulation == nullptr) return {};
   const MergedLog& log = run_.simulation->census.log();
@@ -157,7 +157,7 @@ Task<> MixedLoad::operate(Desk desk) {
   verified_ = true;
 }
 
-// The claim of a killed mount expires, and after as long again its version is finished.
+// A killed mount's lease expires, and after a second lease period its open version is finished.
 Task<> MixedLoad::audit(Env& env) {
   if (run_.simulation != nullptr)
     co_await env.sleep(2 * run_.scenario.cluster.claim_silence + kMixedCalmAfter);

@@ -1,6 +1,6 @@
 #pragma once
 // MixedLoad: native, S3 and mounted clients on the same files, their gateway, and the operator who
-// changes the settings and audits the files in the end (README.md). Beside real servers it takes no
+// changes the settings and audits the files in the end (README.md). With real servers it takes no
 // inventories.
 
 #include <memory>

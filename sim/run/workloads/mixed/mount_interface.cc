@@ -1,4 +1,4 @@
-// Steps as system calls on a mount. Each change of an open file ends with fsync.
+// Performs steps as system calls on a mount. Each change of an open file ends with fsync.
 
 #include <algorithm>
 #include <cerrno>

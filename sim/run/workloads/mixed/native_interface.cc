@@ -1,4 +1,4 @@
-// Steps as calls of nodes::Client.
+// Performs the mixed workload's steps as calls of nodes::Client.
 
 #include <memory>
 

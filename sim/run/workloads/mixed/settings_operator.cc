@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint64_t kMixedTrashSeconds = 15;
 constexpr uint64_t kQuotaRoomRecordsMax = 12;
-// Each survives the one damaged server that the fault budget allows.
+// Each storage policy survives the one damaged server that the fault budget allows.
 constexpr std::string_view kMixedPolicies[] = {"rep-2", "rs-2-1", "rep-3", "rs-2-2"};
 constexpr std::string_view kSettingNames[] = {"versioning", "retention", "quota", "policy",
                                               "encryption"};

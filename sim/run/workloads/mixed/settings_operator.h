@@ -38,7 +38,7 @@ class SettingsOperator {
   nodes::Client& client_;
   Workspaces& workspaces_;
   Random random_;
-  std::vector<placement::Policy> policies_;  // that the cluster is large enough for
+  std::vector<placement::Policy> policies_;  // storage policies that fit the cluster's size
   bool has_key_ = false;
 };
 

@@ -12,7 +12,7 @@ namespace dogfs::sim::mixed {
 namespace {
 
 constexpr size_t kWorkspaceStepsMax = 200;
-// So long the clients go on beside a change of unknown outcome.
+// How long clients keep using a workspace that has a change of unknown outcome.
 constexpr Duration kBesideOpenChange = 700ms;
 // Files of a few such records are inline, packed, or in blocks of their own.
 constexpr uint64_t kRecordSizes[] = {100, 1500, 5000, 5000, 8192, 20'000};

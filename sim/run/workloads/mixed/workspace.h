@@ -31,29 +31,29 @@ class Workspace {
   const Inventory& latest() const;
   // A change that is in flight; null if there is none.
   const Step* change_in_flight() const;
-  // Its journal is long, or a change of unknown outcome would disturb all further steps.
+  // Whether the journal is too long, or a change of unknown outcome would obscure further steps.
   bool is_used_up(Instant now) const;
 
   std::vector<std::string> tops;  // two buckets, and a directory that is no bucket
   std::vector<std::string> directories;
   std::vector<std::string> paths;
-  bool is_secret = false;  // always encrypted; its records have the mark of secrecy.h
+  bool is_secret = false;  // always encrypted; records contain the marker of secrecy.h
   bool is_ready = false;
   Journal journal;
 
  private:
   const size_t number_;
-  std::vector<Buffer> records_;                   // by number
-  std::map<std::string_view, uint32_t> numbers_;  // by the bytes in `records_`
+  std::vector<Buffer> records_;                   // each record's bytes, by record number
+  std::map<std::string_view, uint32_t> numbers_;  // the inverse of `records_`
 };
 
 class Workspaces {
  public:
-  // Gives the committed metadata, or no group while their newest entries are not known.
+  // Returns each group's committed metadata; empty while the newest entries are unknown.
   using Rows = std::function<GroupTables()>;
   Workspaces(const RunClock& clock, Rows rows);
 
-  // The time of the run, and later than the last call's.
+  // Returns the run's time, adjusted to be later than the previous result.
   Instant now();
   std::optional<Inventory> inventory_of(const Workspace& workspace) const;
   std::vector<Workspace*> in_use();

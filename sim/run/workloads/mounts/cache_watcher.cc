@@ -32,7 +32,7 @@ class CacheWatcher {
   enum class Look : uint8_t { kOpen, kLookUp, kList, kListAfterGlance };
   struct Side {
     Kernel kernel;
-    size_t first_allowed = 0;  // of the states
+    size_t first_allowed = 0;  // the index of the oldest state that may still be seen
   };
   struct State {
     std::string bytes;  // empty: the file is missing
@@ -93,7 +93,7 @@ class CacheWatcher {
     co_return co_await look(reader, how);
   }
 
-  // A look just before the end must not prolong the time.
+  // A lookup just before the cache entry expires must not extend its lifetime.
   SystemCall<> await_expiry(Look how) {
     const bool existed = !states_[states_.size() - 2].bytes.empty();
     co_await env_.sleep(lateness_allowed(&cached_, how, existed) - 300ms);
@@ -189,7 +189,7 @@ class CacheWatcher {
     co_return mount::Outcome<>();
   }
 
-  // By the manual, on a clock that may be slow.
+  // Returns how stale the manual allows an answer to be, with a margin for a slow clock.
   Duration lateness_allowed(const Side* side, Look how, bool found) const {
     Duration limit = options_.keep_for;
     if (how == Look::kOpen && found) limit = std::min(limit, 2 * options_.renew_every);
@@ -227,7 +227,7 @@ class CacheWatcher {
   MountRecord& record_;
   const std::function<bool()> is_over_;
   Random random_;
-  const mount::MountOptions options_;  // with the cache
+  const mount::MountOptions options_;  // the options of the mount that caches
   Side plain_;
   Side cached_;
   Place place_;

@@ -11,7 +11,7 @@ Duration draw_milliseconds(Random& random, uint64_t least, uint64_t most) {
   return std::chrono::milliseconds(random.between(least, most));
 }
 
-// Links that are slow, lossy or narrow, or a route that only one mount has lost.
+// Adds slow, lossy or low-bandwidth links, or cuts a route for only one mount.
 void draw_partial_mount_faults(Random random, Scenario& scenario) {
   struct Partial {
     FaultKind kind;
@@ -36,7 +36,7 @@ void draw_partial_mount_faults(Random random, Scenario& scenario) {
   }
 }
 
-// Pauses and cuts last from less than a renewal to twice the silence of a claim. Some strike a
+// Pauses and partitions last from under a renewal interval to twice a mount's lease. Some strike a
 // write under a lock, and last until another mount can have used that lock.
 void draw_mount_faults(Random random, Scenario& scenario) {
   const auto longest = static_cast<uint64_t>(2 * to_ms(scenario.cluster.claim_silence));
@@ -76,7 +76,7 @@ void make_room_for_mounts(Scenario& scenario) {
 
 void draw_mounts(uint64_t seed, Scenario& scenario) {
   if (!is_mount_seed(seed)) return;
-  // These runs are rare, and cannot spare their load.
+  // Runs with encrypted reads are rare, so mounts must not replace their workload.
   if (scenario.reading.encrypted) return;
   make_room_for_mounts(scenario);
   Random random = Random(seed).fork("mounts");
@@ -87,7 +87,7 @@ void draw_mounts(uint64_t seed, Scenario& scenario) {
                      .until = scenario.workload.front().until,
                      .timeout = draw_milliseconds(random, 3000, 12'000),
                      .trash = shape.groups.names == 0 && random.chance(1, 3)};
-  // Then overwritten bytes are compacted and deleted within the run.
+  // With these short delays, overwritten bytes are compacted and deleted within the run.
   if (random.chance(1, 2)) {
     shape.append_idle = 2s;
     shape.deletion_grace = draw_milliseconds(random, 2000, 5000);

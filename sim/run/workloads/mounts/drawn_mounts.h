@@ -10,9 +10,9 @@ namespace dogfs::sim {
 
 constexpr bool is_mount_seed(uint64_t seed) { return seed % 4 == 3; }
 
-// Removes the cluster versions that mounts cannot use, and the loads whose time they take.
+// Removes the cluster versions that mounts cannot use, and the workloads that mounts replace.
 void make_room_for_mounts(Scenario& scenario);
-// On these seeds, puts mounts in place of some other loads. A few kinds of runs stay without.
+// For a mount seed, replaces some workloads with mounts. A few kinds of runs get no mounts.
 void draw_mounts(uint64_t seed, Scenario& scenario);
 
 }  // namespace dogfs::sim

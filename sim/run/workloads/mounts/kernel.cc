@@ -9,7 +9,7 @@
 namespace dogfs::sim::posix {
 namespace {
 
-// So that a listing takes several requests.
+// Small, so that a listing takes several requests.
 constexpr size_t kEntriesPerRequest = 4;
 constexpr Duration kAttachPause = 1s;
 
@@ -41,7 +41,7 @@ Task<Result<void>> Kernel::serve(std::function<Task<>()> work) {
 
 Task<> Kernel::run_mounted(Nursery& releases, std::function<Task<>()> work) {
   releases_ = &releases;
-  co_await env_.sleep(1ms);  // FileSystem::run() begins
+  co_await env_.sleep(1ms);  // lets FileSystem::run() start
   co_await work();
   co_await releases.join();
   std::ignore = co_await files_.detach();
@@ -98,7 +98,7 @@ Task<Kernel::Locked> Kernel::lock_inode(Node node) {
   co_return Locked(node.get(), Unlock{node});
 }
 
-// Linux locks each page, and so waits for the reads that are under way.
+// Linux locks each page, and so waits for the reads that are in flight.
 Task<> Kernel::invalidate(mount::NodeNumber node, uint64_t offset) {
   const auto found = inodes_.find(node);
   if (found == inodes_.end()) co_return;
@@ -246,7 +246,7 @@ SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory, size
   co_return listed;
 }
 
-// The caller sees a reply that the kernel does not keep, too.
+// The caller gets the reply even if the kernel does not cache it.
 SystemCall<mount::Stat> Kernel::renew_stat(Node node, mount::HandleNumber handle) {
   if (env_.now() < node->valid_until) co_return node->stat;
   const uint64_t asked = version_;
@@ -262,7 +262,7 @@ SystemCall<> Kernel::set_stat(Node node, mount::StatChange change, mount::Handle
   outdate_stat(*node);
   if (change.length) drop_pages(*node);
   CO_TRY_VOID(changed);
-  node->stat.modified = changed->modified;  // this reply drops no pages for its time
+  node->stat.modified = changed->modified;  // this new mtime must not drop cached pages
   take_stat(*node, *changed, version_);
   co_return mount::Outcome<>();
 }

@@ -32,11 +32,11 @@ struct KernelInode {
   Instant valid_until;
   uint64_t stat_version = 0;  // a reply to a request from before this version is ignored
   std::map<uint64_t, std::string> pages;
-  std::map<uint64_t, mount::HandleNumber> dirty_pages;  // by a mapping of that handle
-  uint64_t page_version = 0;                            // likewise, a reply to a read is not kept
-  std::set<uint64_t> reads;                             // of pages, under way
-  uint64_t name_version = 0;  // likewise, a reply to a lookup in this directory
-  bool is_locked = false;     // by a write, or a change of its names
+  std::map<uint64_t, mount::HandleNumber> dirty_pages;  // with the handle that mapped each page
+  uint64_t page_version = 0;  // a reply to a read from before this version is not cached
+  std::set<uint64_t> reads;   // page reads in flight
+  uint64_t name_version = 0;  // a reply to a lookup from before this version is not cached
+  bool is_locked = false;     // a write or a directory change holds the inode's lock
   Event changed;
 };
 using Node = std::shared_ptr<KernelInode>;
@@ -49,7 +49,7 @@ struct Descriptor {
   bool appends = false;  // O_APPEND, which fcntl(2) may change
 };
 
-// In which machines differ.
+// Kernel features that vary between machines.
 struct KernelTraits {
   bool maps_direct_files = true;  // Linux 6.6 or later
   bool hides_threads = false;     // the mount has a namespace of process ids of its own
@@ -64,7 +64,7 @@ struct OpenRequest {
 
 class Kernel : private mount::KernelCaches {
  public:
-  // Somebody else runs the client, which outlives the kernel.
+  // The caller runs `client`, which must outlive the kernel.
   Kernel(Env& env, nodes::Client& client, mount::MountOptions options, KernelTraits traits = {});
 
   // Mounts, awaits `work`, and unmounts. The errors are those of FileSystem::attach().
@@ -74,34 +74,34 @@ class Kernel : private mount::KernelCaches {
   // As under memory pressure: drops all names, and forgets the inodes that are not in use.
   void shrink();
   uint64_t cached_reads() const { return cached_reads_; }
-  // Processes belong to the user who has mounted, unless this names another.
+  // Sets a process's user. By default a process belongs to the user who mounted.
   void set_user(uint32_t process, uint32_t uid) { users_[process] = uid; }
   // The mount's worker crashes, and another takes over. No system call may be in progress.
   Task<> restart_worker();
 
-  // --- Names ---
+  // System calls on names.
   bool has_cached(const Node& directory, const std::string& name) const;
   SystemCall<Node> look_up(Node directory, std::string name, uint32_t process = 0);
   SystemCall<Node> make(Node directory, std::string name, mount::NewInode inode);
   SystemCall<> link(Node node, Node directory, std::string name);
   SystemCall<> remove(Node directory, std::string name, bool is_directory);
   SystemCall<> rename(Node from, std::string name, Node to, std::string to_name, bool no_replace);
-  // Without "." and "..". Only the inode and the type are sure to be set.
-  // It closes the directory after so many requests, even before its end.
+  // Lists a directory without "." and "..". Only the inode and the type are sure to be set. Closes
+  // the directory after `requests` requests, even if entries remain.
   SystemCall<std::map<std::string, mount::Stat>> list(Node directory, size_t requests = SIZE_MAX);
 
-  // --- Attributes ---
+  // System calls on attributes.
   SystemCall<mount::Stat> stat(Node node) { return renew_stat(std::move(node), 0); }
   SystemCall<> set_stat(Node node, mount::StatChange change, mount::HandleNumber handle = 0);
 
-  // --- Open files; in kernel_files.cc ---
+  // System calls on open files, defined in kernel_files.cc.
   SystemCall<Descriptor> open(Node directory, std::string name, OpenRequest request);
   SystemCall<std::string> read(Descriptor file, uint64_t offset, uint64_t length);
-  // The offset does not count with O_APPEND.
+  // `offset` is ignored with O_APPEND.
   SystemCall<> write(Descriptor file, uint64_t offset, Buffer bytes);
-  // As read(), but by the length and the pages that the kernel has: sendfile(2), or a mapping.
+  // Like read(), but uses the kernel's cached length and pages, as sendfile(2) and mappings do.
   SystemCall<std::string> send_file(Descriptor file, uint64_t offset, uint64_t length);
-  // Through a shared mapping, which lasts until close(). EFAULT: beyond the end of the file.
+  // Writes through a shared mapping, which lasts until close(). EFAULT beyond the end of the file.
   SystemCall<> write_mapped(Descriptor file, uint64_t offset, std::string bytes);
   // lseek(2) with SEEK_DATA, or else SEEK_HOLE.
   SystemCall<uint64_t> seek(Descriptor file, uint64_t offset, bool to_data);
@@ -109,7 +109,7 @@ class Kernel : private mount::KernelCaches {
   SystemCall<uint64_t> copy_range(Descriptor from, uint64_t from_offset, Descriptor to,
                                   metadata::FileRange range);
   SystemCall<> sync(Descriptor file);
-  // Sets the lock's owner. A signal ends the wait after `patience`: EINTR.
+  // Fills in the lock's owner and requests the lock. Fails with EINTR after waiting `patience`.
   SystemCall<> lock(Descriptor file, metadata::FileLock lock, Duration patience);
   // close(2) of a duplicate of the descriptor.
   SystemCall<> flush(Descriptor file);
@@ -122,7 +122,7 @@ class Kernel : private mount::KernelCaches {
     Node node;
     Instant valid_until;
   };
-  // The lock of an inode, until the end of a scope.
+  // Releases an inode's lock at the end of a scope.
   struct Unlock {
     void operator()(KernelInode* inode) const;
     Node held;
@@ -141,7 +141,7 @@ class Kernel : private mount::KernelCaches {
   Task<> run_workers();
   SystemCall<mount::Stat> renew_stat(Node node, mount::HandleNumber handle);
   SystemCall<> write_dirty_pages(Node node, uint64_t offset = 0);
-  // False: the inode was changed since `asked`, which was version_ then.
+  // Caches `stat`. Returns false if the inode changed since `asked`, the version_ of the request.
   bool take_stat(KernelInode& inode, const mount::Stat& stat, uint64_t asked);
   void outdate_stat(KernelInode& inode);
   static void drop_pages(KernelInode& inode, uint64_t offset = 0);
@@ -161,14 +161,14 @@ class Kernel : private mount::KernelCaches {
   const std::unique_ptr<mount::Handover> handover_;
   mount::MountOptions options_;
   std::map<uint32_t, uint32_t> users_;
-  CancelScope* worker_ = nullptr;  // while it is mounted
+  CancelScope* worker_ = nullptr;  // null unless mounted
   Event worker_restarted_{env_};
   SimulatedAccounts accounts_{env_};
   mount::FileSystem files_;
   const Node root_;
   std::map<mount::NodeNumber, Node> inodes_;
   std::map<std::pair<mount::NodeNumber, std::string>, Dentry> dentries_;
-  Nursery* releases_ = nullptr;  // while it is mounted
+  Nursery* releases_ = nullptr;  // null unless mounted
   uint64_t version_ = 0;
   uint64_t cached_reads_ = 0;
 };

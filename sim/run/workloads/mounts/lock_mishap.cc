@@ -12,10 +12,10 @@ namespace {
 
 constexpr uint32_t kHoldingProcess = 1;
 constexpr uint32_t kChildOfHolder = 2;
-constexpr uint32_t kBystander = 3;  // a process, and its user
+constexpr uint32_t kBystander = 3;  // both a process id and its user id
 constexpr std::string_view kJournalText = "begun";
 constexpr Duration kMishapPollEvery = 500ms;
-constexpr Duration kLockFreedWithin = 5s;  // after the claim has ended
+constexpr Duration kLockFreedWithin = 5s;  // counted from the end of the mount's lease
 constexpr std::array<std::string_view, 4> kMishapFigures{
     "mount_holders_crashed", "mount_holders_evicted", "mount_holders_robbed",
     "mount_holders_spared"};
@@ -99,12 +99,12 @@ void LockMishap::refute(const mount::Outcome<>& outcome, std::string_view deed) 
   if (outcome) record_.violations.add(Oracle::kPosixModel, "{}: {}", name_, deed);
 }
 
-// The files end with their mounts.
+// The files are not closed here; unmounting releases them.
 SystemCall<> LockMishap::with_files() {
   CO_TRY(held, co_await open(&holder_, kHoldingProcess, ""));
   CO_TRY(rival_file, co_await open(&rival_, kBystander, ""));
   CO_TRY_VOID(co_await judge_handover(held, rival_file));
-  // Then the fence meets a write, and otherwise a new name.
+  // If the result file exists already, fencing must stop a write; otherwise a create.
   if (env_.random().chance(1, 2)) CO_TRY_VOID(co_await save_result(kChildOfHolder));
   CO_TRY_VOID(co_await strike(rival_file));
   co_return co_await (setting_.kind == Kind::kExpiryAlone ? judge_regained(held, rival_file)
@@ -145,7 +145,7 @@ SystemCall<> LockMishap::evict() {
   co_return std::unexpected(EIO);
 }
 
-// Ends when the rival finds the lock free.
+// Injects the fault, and returns when the rival finds the lock free.
 SystemCall<> LockMishap::strike(Descriptor rival_file) {
   if (setting_.kind == Kind::kCrash) co_await holder_.restart_worker();
   if (setting_.kind == Kind::kEviction) CO_TRY_VOID(co_await evict());

@@ -1,7 +1,7 @@
 #pragma once
 // LockMishap: a process holds a lock on a mount of its own, and then the mount's worker crashes,
-// the mount is evicted, or its claim expires. A rival on a second mount may take the lock. The
-// outcome of each later call is known, and is judged at once. Node code; one use.
+// the mount is evicted, or its lease expires. A rival on a second mount may take the lock. The
+// outcome of each later call is known, and is checked at once. Node code; one use.
 
 #include <cstdint>
 #include <string>
@@ -50,7 +50,7 @@ class LockMishap {
   nodes::Client rival_client_;
   Kernel holder_;
   Kernel rival_;
-  Descriptor journal_;  // the holder's
+  Descriptor journal_;  // the lock holder's open journal file
 };
 
 }  // namespace dogfs::sim::posix

@@ -17,7 +17,7 @@ class MeasuredKernel final : public Kernel {
  public:
   using Kernel::Kernel;
 
-  // Without this call nothing is reported.
+  // Starts reporting system calls to `log`. Nothing is reported by default.
   void report_to(OperationLog& log, const RunClock& clock, std::string host) {
     log_ = &log;
     clock_ = &clock;
@@ -94,7 +94,7 @@ class MeasuredKernel final : public Kernel {
   SystemCall<> close(Descriptor file) { return commit("close ", file, Kernel::close(file)); }
 
  private:
-  // Less than any round trip.
+  // Shorter than any round trip, so a faster call was answered from memory.
   static constexpr Duration kFromMemoryWithin = 50us;
   struct KnownFile {
     std::string name;

@@ -34,7 +34,7 @@ constexpr uint32_t kMountUserId = 1000;
 constexpr Duration kMountPause = 200ms;
 constexpr Duration kMishapPause = 5s;
 constexpr int kRenewalsPerClaim = 6;
-constexpr Duration kClaimsEndWithin = 20s;  // after their silence
+constexpr Duration kClaimsEndWithin = 20s;  // counted from the expiry time of the mounts' leases
 constexpr uint64_t kMountTrashSeconds = 5;
 constexpr uint32_t kVisitors = 2;
 
@@ -208,7 +208,7 @@ Task<Result<void>> MountLoad::make_buckets(nodes::Client& client) {
   co_return Result<void>();
 }
 
-// Tables that are never cut begin with blocks of their own.
+// Tables that are never truncated begin with blocks of their own.
 Task<Result<void>> MountLoad::make_files(Env& env, nodes::Client& client) {
   for (posix::Table& table : record_->tables) {
     const Buffer bytes = table.is_cut ? Buffer() : record_->new_bytes(table, table.size);
@@ -241,7 +241,7 @@ Task<> MountLoad::audit(Env& env, nodes::Client& client) {
     co_await env.sleep(kMountPause);
 }
 
-// Then removed files are garbage like any other.
+// Waits for all mounts' leases to end, after which removed files are ordinary garbage.
 Task<> MountLoad::await_no_claims(Env& env) {
   const Duration limit = scenario_.cluster.claim_silence + kClaimsEndWithin;
   const std::set<metadata::FileHandle> lingering = lingering_rows(state().tables());
@@ -309,7 +309,7 @@ Task<> MountLoad::keep_mounted(Env& env, nodes::Client& client, uint32_t number)
 // Of the last two processes, one only keeps documents open, and one only holds locks.
 Task<> MountLoad::run_processes(Env& env, posix::MeasuredKernel& kernel, uint32_t number) {
   const auto fills_disk = [](const Fault& fault) { return fault.kind == FaultKind::kDiskFull; };
-  // A full disk refuses claims, and lets queries pass.
+  // With a full disk the cluster refuses leases on open files, but still answers queries.
   const bool may_claim = std::ranges::none_of(scenario_.faults, fills_disk);
   posix::ProcessTraits traits{
       .mount = ++lives_,
@@ -352,7 +352,7 @@ Task<> MountLoad::think(Env& env) const {
   return env.sleep(load_.think * static_cast<int64_t>(env.random().between(1, 200)) / 100);
 }
 
-// --- The visitor ---
+// --- The unmounted client ---
 
 Task<> MountLoad::gateway_main(Env& env) {
   nodes::GatewayOptions options;
@@ -364,7 +364,7 @@ Task<> MountLoad::gateway_main(Env& env) {
   std::ignore = co_await gateway.run();
 }
 
-// It asks for few bytes ahead, so that a slow download fetches the rest after its pause.
+// This client reads little ahead, so that a slow download fetches the rest after its pause.
 Task<> MountLoad::visitor_main(Env& env) {
   nodes::ClientOptions options = machines_.client_options();
   options.operation_limit = load_.timeout;
@@ -385,7 +385,7 @@ Task<> MountLoad::keep_visiting(Env& env, nodes::Client& client, uint32_t lane) 
   for (co_await env.sleep(kMountPause); !is_over(); co_await think(env)) co_await visitor.visit();
 }
 
-// --- The verdict ---
+// --- The final checks ---
 
 void MountLoad::judge(const RunEvidence& evidence) {
   record_->judge();

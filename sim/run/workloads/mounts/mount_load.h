@@ -1,7 +1,7 @@
 #pragma once
-// MountLoad: the mounts of a run (README.md), each a host of its own; a visitor and its gateway;
-// and a checker that no fault touches. Owned by the run, outlives the processes. The run and the
-// tasks talk through plain flags.
+// MountLoad: the mounts of a run (README.md), each a host of its own; an unmounted client and its
+// gateway; and a checker that no fault touches. Owned by the run, outlives the processes. The run
+// and the tasks talk through plain flags.
 
 #include <cstdint>
 #include <map>
@@ -26,12 +26,12 @@ class MountLoad final : public WorkloadRun {
   explicit MountLoad(const RunContext& run);
   ~MountLoad() override;
 
-  // The checker makes the users, buckets and files, and then boots the others.
+  // The checker makes the users, buckets and files, and then boots the other hosts.
   void start() override;
   bool started() const override { return set_up_; }
   // Each process ends after its program, and then its mount is unmounted.
   void stop() override { stopping_ = true; }
-  // When all have ended, the checker reads everything, and waits until no claim is left.
+  // Once all mounts have ended, the checker reads every file and waits for all leases to end.
   void verify() override { verifying_ = true; }
   bool verified() override { return verified_; }
 
@@ -71,8 +71,8 @@ class MountLoad final : public WorkloadRun {
   std::string gateway_;
   std::vector<std::string> hosts_;
   std::set<std::string> running_;
-  std::multiset<std::string> writing_mounts_;  // beside real servers, where no fault waits for them
-  std::map<uint32_t, Tally> counts_;           // of each life of a mount
+  std::multiset<std::string> writing_mounts_;  // used with real servers, where no fault reads it
+  std::map<uint32_t, Tally> counts_;           // counters for each incarnation of a mount
   uint32_t lives_ = 0;
   bool set_up_ = false;
   bool stopping_ = false;

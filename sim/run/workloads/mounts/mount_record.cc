@@ -13,19 +13,19 @@ namespace {
 // The plain and the encrypted bucket come first.
 constexpr std::string_view kBuckets[] = {kPlainBucket, kEncryptedBucket, kVersionedBucket};
 constexpr uint64_t kJournalBytesMax = 24 << 10;
-// An election, a client's attempt at a silent server, and the end of a claim.
+// Allows for an election, a client's timeout on an unresponsive server, and a lease's expiry.
 constexpr Duration kCalmAfterHealing = 8s;
 
 Instant calm_from(const Scenario& scenario) {
   if (!scenario.lasting.empty() || !scenario.expect.durable) return kNever;
-  // The replacement of a leader brings an election, after which claims expire later.
+  // The replacement of a leader brings an election, after which mounts' leases expire later.
   const bool undisturbed = scenario.faults.empty() && scenario.cluster.successors == 0;
   return undisturbed ? Instant() : Instant(scenario.faults_until + kCalmAfterHealing);
 }
 
 }  // namespace
 
-// The tables stay inline; are cut; get crowded and are merged; and grow a tree of spans.
+// The Table files cover four cases: inline, truncated, fragmented and merged, and a span tree.
 MountRecord::MountRecord(const RunClock& clock, const Scenario& scenario, Random random,
                          Violations& found)
     : violations(found), clock_(clock), random_(random), calm_from_(calm_from(scenario)) {
@@ -65,7 +65,7 @@ Log& MountRecord::current_journal() {
 
 Log& MountRecord::add_log() { return logs.emplace_back(Log{new_place("log")}); }
 
-// Where versions are kept, links are refused, and removed files keep their directories.
+// Avoids the versioned bucket, where links are refused and removed files keep their directories.
 Room& MountRecord::current_room() {
   if (rooms.empty() || rooms.back().model.is_used_up()) rooms.push_back({new_place("room", 2)});
   return rooms.back();

@@ -1,6 +1,6 @@
 #pragma once
-// MountRecord: the files that the mounts of a run and their visitor share, each with its history
-// (../../check/posix/README.md). Owned by the MountLoad; outlives the processes.
+// MountRecord: the files that the mounts of a run and the unmounted client share, each with its
+// history (../../check/posix/README.md). Owned by the MountLoad; outlives the processes.
 
 #include <array>
 #include <cstdint>
@@ -31,10 +31,10 @@ namespace dogfs::sim::posix {
 inline constexpr std::string_view kPlainBucket = "mounted-plain";
 inline constexpr std::string_view kEncryptedBucket = "mounted-encrypted";
 inline constexpr std::string_view kVersionedBucket = "mounted-versioned";
-// The access policy of the user lets nothing be changed here.
+// The user's access policy forbids all changes in this bucket.
 inline constexpr std::string_view kReadOnlyBucket = "mounted-read-only";
-inline constexpr std::string_view kPublishedName = "published";  // in that bucket
-inline constexpr std::string_view kPrivateName = "private";      // root's; in the plain bucket
+inline constexpr std::string_view kPublishedName = "published";  // a file in kReadOnlyBucket
+inline constexpr std::string_view kPrivateName = "private";      // a file of root in kPlainBucket
 
 struct Place {
   std::string bucket;
@@ -42,27 +42,27 @@ struct Place {
   std::string path() const { return '/' + bucket + '/' + name; }
 };
 
-// Is written in place by everybody.
+// A file that all mounts write in place.
 struct Table : Place {
-  uint64_t size = 0;  // that it never exceeds
+  uint64_t size = 0;  // the file's maximum length
   bool is_cut = false;
   FileModel model = {};
 };
 
-// Has a range of a table as it was during `times`, and never changes.
+// An immutable file that holds a range of a Table as it was during `times`.
 struct Copy : Place {
   Table* table = nullptr;
   metadata::FileRange range;
   ReadTimes times;
 };
 
-// With O_APPEND from everybody, or else at the offsets of one writer.
+// A growing file. Either all mounts write it with O_APPEND, or one writer uses explicit offsets.
 struct Log : Place {
-  uint64_t length = 0;  // if all writes succeed
+  uint64_t length = 0;  // the file's length if all writes succeed
   LogModel model = {};
 };
 
-// Counters under flock(2), or under a lock of each counter's range.
+// A file of counters, guarded by flock(2) or by a range lock on each counter.
 struct Ledger : Place {
   bool uses_flock = false;
   std::array<LockModel, 2> counters = {};
@@ -74,13 +74,13 @@ struct Ledger : Place {
   }
 };
 
-// Is replaced whole, and removed.
+// A file that is only replaced as a whole, or removed.
 struct Document : Place {
   ValueModel model = {};
 };
 
 struct Notes : Place {
-  ValueModel stat = {};  // its mode and its time
+  ValueModel stat = {};  // the file's mode and modification time
   ValueModel xattr = {};
 };
 
@@ -91,35 +91,36 @@ struct Guarded : Place {
   std::string capability = {};
 };
 
-// A directory for the calls on names.
+// A directory in which programs create, link, rename and remove names.
 struct Room : Place {
   NameModel model = {};
-  std::map<uint64_t, std::string> targets = {};  // of symbolic links, by inode
+  std::map<uint64_t, std::string> targets = {};  // the targets of symbolic links, by inode
 };
 
 class MountRecord {
  public:
   MountRecord(const RunClock& clock, const Scenario& scenario, Random random, Violations& found);
 
-  // The time of the run, and later than the last call's.
+  // Returns the run's time, adjusted to be later than the previous result.
   Instant now();
   uint64_t next_number() { return ++last_number_; }
-  // Bytes that no other call gives. Those for the encrypted bucket have the mark of secrecy.h.
+  // Returns unique bytes. For the encrypted bucket they contain the marker of secrecy.h.
   Buffer new_bytes(const Place& place, uint64_t length);
   Log& current_journal();
   Log& add_log();
   Room& current_room();
 
-  // Of a program that began then. While faults may act, only the errors of an outage are allowed.
+  // Checks a program's result. Only outage errors are allowed, and only while faults may act.
   void judge_outcome(std::string_view program, Instant began, const mount::Outcome<>& outcome);
-  // All histories.
+  // Checks the history of every file against its model.
   void judge();
 
   Violations& violations;
   OperationLog* operations = nullptr;
-  std::string visitor;  // the name of its machine
+  std::string visitor;  // the host name of the unmounted client
   Tally tally;
-  std::set<std::pair<uint64_t, uint64_t>> failed_closes;  // mounts and nodes, until an fsync
+  // (mount, inode) pairs, kept until an fsync.
+  std::set<std::pair<uint64_t, uint64_t>> failed_closes;
   std::deque<Table> tables;
   std::deque<Copy> copies;
   std::deque<Log> journals;
@@ -128,7 +129,7 @@ class MountRecord {
   std::deque<Document> documents;
   std::deque<Room> rooms;
   std::deque<Guarded> guarded;
-  bool keeps_acls = true;  // the cluster has that version from its start
+  bool keeps_acls = true;  // the cluster version supports ACLs from the start
   Notes notes;
 
  private:
@@ -143,7 +144,7 @@ class MountRecord {
 
 // The value of a document that has these bytes.
 std::string value_of(std::string_view bytes);
-// As a ValueModel of Notes has it.
+// Encodes a mode and a modification time as a value for Notes::stat.
 std::string value_of(uint32_t mode, WallTime modified);
 
 template <class Items>

@@ -8,7 +8,7 @@
 namespace dogfs::sim::posix {
 namespace {
 
-// MountOptions::cache_for, on a clock that may be slow.
+// MountOptions::cache_for, with a margin for a slow clock.
 constexpr Duration kCachedForMax = 1020ms;
 constexpr int kAuditAttempts = 5;
 constexpr Duration kAuditPause = 500ms;

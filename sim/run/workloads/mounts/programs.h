@@ -1,7 +1,7 @@
 #pragma once
-// Programs: what one process does on a simulated mount (README.md). Each program makes a few system
-// calls, enters them into the histories of the MountRecord, and ends at its first error. Node code;
-// one program at a time.
+// Programs: the test programs that one process runs on a simulated mount (README.md). Each program
+// makes a few system calls, enters them into the histories of the MountRecord, and ends at its
+// first error. Node code; one program at a time.
 
 #include <cstdint>
 #include <functional>
@@ -17,12 +17,12 @@ namespace dogfs::sim::posix {
 
 struct ProcessTraits {
   MountId mount = 0;
-  uint32_t process = 0;     // processes of different mounts have equal numbers
-  bool is_users = false;    // else the mount is shared, and the process is root's
+  uint32_t process = 0;     // unique only within one mount
+  bool is_users = false;    // a user's own mount; if false, the mount is shared and root runs this
   bool has_policy = false;  // the cluster is secure, and applies the user's access policy
-  // A file that the cluster has answered for at shorter intervals is claimed. 0: that is not sure.
+  // A file keeps its lease while the cluster answers at shorter intervals. 0: no guarantee.
   Duration claimed_within{};
-  // Has the name of the host while the process rests after a write under a lock. May be null.
+  // Holds the host's name while the process pauses after a write under a lock. May be null.
   std::multiset<std::string>* writing_mounts = nullptr;
   std::string host = {};
 };
@@ -31,15 +31,15 @@ class Programs {
  public:
   Programs(Env& env, MeasuredKernel& kernel, MountRecord& record, ProcessTraits traits);
 
-  // Runs a program that chance chooses, and has its outcome judged.
+  // Runs a randomly chosen program and checks its outcome.
   Task<> run_any();
-  // The same with the program that keeps a document open for a long time.
+  // Runs and checks the program that keeps a document open for a long time.
   Task<> run_holder(Duration hold_max);
-  // The same with a program that holds locks for most of its time, so that faults meet them.
+  // Runs and checks a program that mostly holds locks, so that faults hit a lock holder.
   Task<> run_locker();
   // Makes the files that need an owner.
   SystemCall<> set_up();
-  // Takes every lock, and reads everything whole. kDurability for a file that it cannot read.
+  // Takes every lock and reads every file in full. Reports kDurability for an unreadable file.
   Task<> audit(bool demands_all);
 
  private:
@@ -48,24 +48,24 @@ class Programs {
   static constexpr mount::OpenMode kUpdates{.reads = true, .writes = true};
   static constexpr mount::OpenMode kCreatesNew{.reads = true, .writes = true, .exclusive = true};
 
-  // --- In programs.cc ---
+  // Steps that all programs share, defined in programs.cc.
   SystemCall<Node> find(Place place);
   SystemCall<Descriptor> open(Place place, mount::OpenMode mode, bool creates);
   // Opens the file, and closes it after the work. A close that succeeds confirms the changes.
   SystemCall<> with_file(Place place, mount::OpenMode mode, bool creates, FileWork work);
-  // Of a call whose effect waits for fsync or close.
+  // Runs and records a system call whose effect is confirmed only by a later fsync or close.
   SystemCall<> change(ChangeTimes* times, SystemCall<> call);
   SystemCall<> sync(Descriptor file);
   void confirm();
   ChangeTimes begin_change() { return {.mount = traits_.mount, .began = record_.now()}; }
   ReadTimes begin_read(Instant fresh_from) { return {traits_.mount, fresh_from, record_.now()}; }
-  // Answers from the kernel's caches are not older.
+  // Returns the earliest time that an answer from the kernel's caches can date from.
   Instant cached_since();
   Task<> rest(Duration most);
   void count(std::string_view figure) { ++record_.tally[std::string(figure)]; }
   Task<> insist(std::string path, bool demanded, std::function<SystemCall<>()> read);
 
-  // --- Tables, copies and logs; in programs_bytes.cc ---
+  // Programs on Table, Copy and Log files, defined in programs_bytes.cc.
   metadata::FileRange draw_range(const Table& table, uint64_t length_max);
   SystemCall<> edit_table();
   SystemCall<> edit(Table* table, Descriptor file, Instant opening);
@@ -86,7 +86,7 @@ class Programs {
   SystemCall<> read_log(Log* log, uint64_t times, bool is_last);
   SystemCall<> follow(Log* log, Descriptor file, Instant opening, uint64_t times, bool is_last);
 
-  // --- Ledgers; in programs_locks.cc ---
+  // Programs that lock Ledger files, defined in programs_locks.cc.
   SystemCall<> update_ledger();
   SystemCall<> update_counters(Ledger* ledger, Descriptor file);
   SystemCall<> use_counter(Ledger* ledger, Descriptor file, size_t counter, bool writes,
@@ -97,7 +97,7 @@ class Programs {
   Task<> rest_under_lock();
   SystemCall<> audit_ledger(Ledger* ledger, Descriptor file);
 
-  // --- Documents, attributes and rights; in programs_files.cc ---
+  // Programs on documents, attributes and permissions, defined in programs_files.cc.
   SystemCall<> replace_document();
   SystemCall<> read_any_document();
   SystemCall<> read_document(Document* document, Duration hold);
@@ -108,12 +108,12 @@ class Programs {
   SystemCall<> overstep();
   SystemCall<> try_forbidden(size_t act);
 
-  // --- Guarded files; in programs_acls.cc ---
+  // Programs on files with ACLs, defined in programs_acls.cc.
   SystemCall<> use_acls();
   SystemCall<> make_guarded();
   SystemCall<> check_guarded(Guarded file);
 
-  // --- Rooms; in programs_names.cc ---
+  // Programs that look up and change names, defined in programs_names.cc.
   struct Directory {
     Node node;
     uint64_t number = NameCall::kTop;
@@ -123,7 +123,7 @@ class Programs {
   SystemCall<Directory> walk(Room* room, Directory from);
   SystemCall<> use_name(Room* room, Directory top);
   NameCall& begin_call(Room* room, NameCall call);
-  // The errors of an outage end the program. The model judges all others.
+  // Records a call's result. An outage error ends the program; the model checks all other errors.
   mount::Outcome<> end_call(NameCall& call, int error);
   // Null if the name is missing.
   SystemCall<Node> look_up(Room* room, Directory directory, std::string name);

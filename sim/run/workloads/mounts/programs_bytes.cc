@@ -1,4 +1,4 @@
-// Programs: on tables, their copies, and logs.
+// The test programs for files that are written in place, their copies, and growing files.
 
 #include <algorithm>
 #include <cerrno>
@@ -9,12 +9,12 @@
 namespace dogfs::sim::posix {
 namespace {
 
-// More than a pack takes.
+// Too large for a pack, so the write becomes an upload.
 constexpr uint64_t kUploadedBytes = 1100 << 10;
 constexpr uint64_t kRangeBytesMax = 64 << 10;
 constexpr uint64_t kLogBytesMax = 1 << 20;
 constexpr size_t kRangeCopiesMax = 12;
-// Longer than MountOptions::commit_after, at times.
+// Pauses of up to this length sometimes exceed MountOptions::commit_after.
 constexpr Duration kLongRest = 1500ms;
 
 }  // namespace
@@ -92,7 +92,7 @@ SystemCall<> Programs::read_range(Table* table, Descriptor file, Instant opening
   co_return mount::Outcome<>();
 }
 
-// As cp(1), which copies zeros for a hole. So the model judges each hole as a read of zeros.
+// As cp(1), which copies zeros for a hole. So the model checks each hole as a read of zeros.
 SystemCall<> Programs::seek_in(Table* table, Descriptor file, Instant opening, uint64_t offset) {
   const bool to_data = random_.chance(1, 2);
   ReadTimes times = begin_read(opening);

@@ -1,4 +1,4 @@
-// Programs: on documents and attributes, and attempts without the right.
+// The test programs for files that are replaced whole, for attributes, and for forbidden calls.
 
 #include <cerrno>
 #include <tuple>
@@ -12,7 +12,7 @@ namespace {
 constexpr uint64_t kDocumentBytesMax = 40 << 10;
 constexpr Duration kProbeHeldEvery = 700ms;
 constexpr const char* kNoteAttribute = "user.note";
-// The first acts break modes, and the others the access policy.
+// The first two forbidden actions violate file modes, and the others the access policy.
 constexpr size_t kActsAgainstModes = 2;
 constexpr std::string_view kForbiddenActs[] = {
     "read root's private file",  "changed the mode of root's file",
@@ -30,7 +30,7 @@ SystemCall<> Programs::set_up() {
   }
   CO_TRY(notes, co_await find(record_.notes));
   CO_TRY_VOID(co_await change_stat(notes));
-  // It waits for the attributes, which may go with the file's last commit.
+  // This open and close waits for the attributes, which may go with the file's last commit.
   CO_TRY(file, co_await open(record_.notes, kUpdates, false));
   co_return co_await kernel_.close(file);
 }
@@ -85,7 +85,8 @@ SystemCall<> Programs::read_document(Document* document, Duration hold) {
   co_return read;
 }
 
-// Each probe is a query. A mount whose probes are answered without a gap can claim the file.
+// Each probe is a query. A mount whose probes are answered without a gap can keep its lease on the
+// file.
 SystemCall<> Programs::hold_and_read(Document* document, Descriptor file, ReadTimes times,
                                      Duration hold) {
   Instant last_asked = times.began;

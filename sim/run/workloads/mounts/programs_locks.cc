@@ -1,4 +1,4 @@
-// Programs: on ledgers, under locks.
+// The test programs that update counters under file locks.
 
 #include <cerrno>
 #include <cstring>
@@ -14,12 +14,12 @@ constexpr uint64_t kCounterBytes = sizeof(uint64_t);
 // Each counter has a zone of lock ranges. All holders of a counter have the byte in its middle.
 constexpr uint64_t kLockZoneBytes = 21;
 constexpr Duration kLockPatience = 2s;
-// Far longer than the claim of a dead mount lasts.
+// Far longer than the lease of a dead mount lasts.
 constexpr Duration kLocksEndWithin = 40s;
 
 size_t counters_of(const Ledger& ledger) { return ledger.uses_flock ? 1 : ledger.counters.size(); }
 
-// Shows the faults that aim at "mount:writing" their victim. It ends with a killed process, too.
+// Marks a mount as a victim for "mount:writing" faults. Killing the process also removes the mark.
 class WritingMark {
  public:
   explicit WritingMark(const ProcessTraits& traits) : mounts_(traits.writing_mounts) {
@@ -45,7 +45,7 @@ SystemCall<> Programs::update_ledger() {
   });
 }
 
-// The file stays open, so the kernel has its pages from the section before.
+// The file stays open, so the kernel has its pages from the previous critical section.
 SystemCall<> Programs::update_counters(Ledger* ledger, Descriptor file) {
   for (uint64_t sections = random_.between(1, 4); sections > 0; --sections) {
     const size_t counter = random_.below(counters_of(*ledger));
@@ -77,7 +77,7 @@ SystemCall<> Programs::lock_counter(Descriptor file, metadata::FileLock zone, Du
   co_return mount::Outcome<>();
 }
 
-// By stat(2) alone, as SQLite looks for a journal: open(2) would renew the caches.
+// Uses stat(2) alone, as SQLite looks for a journal: open(2) would renew the caches.
 SystemCall<uint64_t> Programs::journal_length(Place journal) {
   const auto node = co_await find(std::move(journal));
   if (!node && node.error() == ENOENT) co_return 0;

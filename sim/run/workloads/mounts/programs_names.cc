@@ -1,4 +1,4 @@
-// Programs: on the names in rooms.
+// The test programs that create, link, rename and remove names.
 
 #include <cerrno>
 #include <utility>
@@ -13,7 +13,7 @@ NamedInode named_inode(const mount::Stat& stat) {
   return {stat.inode, stat.is_directory ? 'd' : is_symlink ? 'l' : '-'};
 }
 
-// So few that calls meet.
+// Uses only three names, so that calls conflict.
 std::string draw_name(Random& random) { return {static_cast<char>('a' + random.below(3))}; }
 
 template <class T>
@@ -103,7 +103,7 @@ SystemCall<> Programs::use_name(Room* room, Directory top) {
   asked.to_name = draw_name(random_);
   asked.verb = act < 9 && !is_directory ? NameVerb::kLink : NameVerb::kRename;
   asked.no_replace = random_.chance(1, 4);
-  // Linux answers that by itself.
+  // Linux handles an identical source and target itself, without asking the mount.
   if (here.number == there.number && name == asked.to_name) co_return mount::Outcome<>();
   NameCall& call = begin_call(room, std::move(asked));
   if (call.verb == NameVerb::kLink)

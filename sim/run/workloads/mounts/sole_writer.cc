@@ -76,7 +76,7 @@ class SoleWriter {
     co_return worked ? closed : worked;
   }
 
-  // As a service that never calls fsync, and a checkpointer that does so on another descriptor.
+  // Imitates a service that never calls fsync, and a checkpointer that syncs another descriptor.
   SystemCall<> keep_diary() {
     const bool appends = random_.chance(2, 3);
     CO_TRY(file,
@@ -167,7 +167,7 @@ class SoleWriter {
       CO_TRY_VOID(co_await with_file({.writes = true, .truncates = true}, [&](Descriptor file) {
         return redirect(std::move(file), length);
       }));
-    // The cluster ends the version of a writer that it has not heard for so long.
+    // The cluster finishes the open version of a writer that is unresponsive for this long.
     if (record_.now() - began_ > scenario_.cluster.claim_silence / 2) co_return mount::Outcome<>();
     const metadata::ObjectsQuery query{{place_.bucket}, {.prefix = place_.name}, true};
     nodes::Session session = nodes::Session::for_nobody(client_.put_parts().session);
@@ -188,7 +188,7 @@ class SoleWriter {
   MountRecord& record_;
   const std::function<bool()> is_over_;
   Random random_;
-  // Of the present program.
+  // The state of the program that is currently running.
   Place place_;
   Instant began_;
   bool has_crashed_ = false;

@@ -1,6 +1,6 @@
 #pragma once
 // The sole writer: a process that has a mount and its files to itself, and takes no locks. So it
-// knows exactly what each file must hold, and judges that at once (README.md). It crashes the
+// knows exactly what each file must hold, and checks that at once (README.md). It crashes the
 // worker of its mount at times. Node code.
 
 #include <functional>

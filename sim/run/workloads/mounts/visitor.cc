@@ -13,10 +13,10 @@ namespace dogfs::sim::posix {
 namespace {
 
 constexpr size_t kWholeCopiesMax = 8;
-constexpr Duration kDownloadTakesMax = 1s;  // without its pause
+constexpr Duration kDownloadTakesMax = 1s;  // excluding the deliberate pause
 constexpr int kHttpNotFound = 404;
 
-// Rests after the first bytes.
+// A sink that pauses after receiving the first bytes.
 class SlowSink final : public nodes::ByteSink {
  public:
   SlowSink(Env& env, Duration pause) : env_(env), pause_(pause) {}
@@ -110,7 +110,7 @@ SystemCall<std::string> Visitor::download_pinned(Place place) {
 }
 
 // A get pins its file only after a moment. If the file has changed by then, the bytes last only for
-// the grace of garbage.
+// the deletion grace period.
 SystemCall<std::string> Visitor::download(Place place) {
   const Duration pause = draw_pause();
   may_fail_ = pause + kDownloadTakesMax >= shape_.deletion_grace;
@@ -149,7 +149,7 @@ SystemCall<> Visitor::read_table() {
   co_return mount::Outcome<>();
 }
 
-// Where versions are kept, a native cut makes another file.
+// In a versioned bucket, a native truncation would create a new file.
 SystemCall<> Visitor::cut_table() {
   Table& table = any_of(record_.tables, random_);
   if (!table.is_cut || table.bucket == kVersionedBucket) co_return mount::Outcome<>();

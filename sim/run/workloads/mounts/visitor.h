@@ -12,7 +12,7 @@
 
 namespace dogfs::sim::posix {
 
-// The key that the visitor's gateway takes.
+// The access key that the unmounted client's gateway accepts.
 nodes::AccessKey visitor_key();
 
 class Visitor {
@@ -26,13 +26,13 @@ class Visitor {
         shape_(shape),
         random_(random) {}
 
-  // Makes a visit that chance chooses, and has its outcome judged.
+  // Performs a randomly chosen operation and checks its outcome.
   Task<> visit();
 
  private:
-  // By S3 or natively. ENOENT, or EIO for any other error.
+  // Downloads a file by S3 or natively. Fails with ENOENT, or with EIO for any other error.
   SystemCall<std::string> download(Place place);
-  // Of a file that is pinned before its first byte is read.
+  // Downloads a file that is pinned before its first byte is read.
   SystemCall<std::string> download_pinned(Place place);
   SystemCall<> upload(Place place, Buffer bytes);
   SystemCall<std::string> ask_gateway(nodes::S3Request request, Duration pause);
@@ -53,8 +53,8 @@ class Visitor {
   MountRecord& record_;
   const ClusterShape& shape_;
   Random random_;
-  bool uses_s3_ = false;   // in this visit
-  bool may_fail_ = false;  // this visit, also in a sound cluster
+  bool uses_s3_ = false;   // the current operation goes through S3
+  bool may_fail_ = false;  // the current operation may fail even in a healthy cluster
 };
 
 }  // namespace dogfs::sim::posix

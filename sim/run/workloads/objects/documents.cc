@@ -39,7 +39,7 @@ std::string statement_text(const model::Statement& statement, std::string_view b
   return text + '}';
 }
 
-// Empty for 0.
+// Returns an XML element that holds `count`, or "" if the count is 0.
 std::string count_element(std::string_view name, uint32_t count) {
   return count == 0 ? "" : xml_element(name, std::to_string(count));
 }

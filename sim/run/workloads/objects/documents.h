@@ -16,7 +16,7 @@ std::string public_access_document(bool blocks_acls);
 std::string completion_document(const std::vector<model::NamedPart>& parts);
 std::string deletion_document(const std::vector<model::Request>& deletes);
 
-// "<name>text</name>"; the text is not escaped.
+// Returns "<name>text</name>"; the text is not escaped.
 std::string xml_element(std::string_view name, std::string_view text);
 
 }  // namespace dogfs::sim

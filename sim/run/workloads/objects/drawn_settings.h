@@ -1,6 +1,6 @@
 #pragma once
-// Draws the keys, access policies and lifecycles of randomised runs. They come from few values,
-// so that a rule or a statement often meets a key. Pure.
+// Generates the keys, access policies and lifecycles of randomised runs. They come from few values,
+// so that a rule or a statement often matches a key. Pure.
 
 #include <string>
 #include <vector>
@@ -15,7 +15,7 @@ auto pick_from(Random& random, const Range& range) {
   return range[random.below(std::size(range))];
 }
 
-// Different keys, which would be in each other's way as paths, or could not be paths at all.
+// Generates distinct object keys that would conflict as paths, or are not valid paths at all.
 std::vector<std::string> draw_keys(Random& random, size_t count);
 // Whether /bucket/key is the path of the key's object.
 bool is_plain_key(std::string_view key);
@@ -24,7 +24,7 @@ std::string draw_prefix(Random& random);
 std::string draw_tag(Random& random);
 model::Policy draw_bucket_policy(Random& random);
 model::Lifecycle draw_lifecycle(Random& random);
-// Alice may create buckets. Bob has no policy, and Carol a drawn one.
+// Generates the users: Alice may create buckets, Bob has no policy, and Carol a random policy.
 model::Site draw_site(Random random);
 
 }  // namespace dogfs::sim

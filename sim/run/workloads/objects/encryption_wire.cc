@@ -1,4 +1,4 @@
-// The kinds of encryption of the model as headers and documents of S3, and back.
+// Converts the model's encryption kinds to and from S3 headers and documents.
 
 #include <utility>
 

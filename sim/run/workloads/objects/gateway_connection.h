@@ -12,12 +12,12 @@ namespace dogfs::sim {
 
 class GatewayConnection {
  public:
-  // `patience` is for a whole request with its answer.
+  // `patience` is the timeout for a whole request and its response.
   GatewayConnection(Env& env, Address gateway, Duration patience = 30s)
       : env_(env), gateway_(std::move(gateway)), patience_(patience) {}
 
-  // With a `pause`, it rests in the middle of the request's body, or else before the answer's.
-  // kUnavailable: nothing was sent; kUnknown: no whole answer came.
+  // Waits for `pause` in the middle of the request body or, without one, before the response body.
+  // Returns kUnavailable if nothing was sent, and kUnknown if no complete response arrived.
   Task<Result<nodes::S3Answer>> ask(nodes::S3Request request, std::optional<nodes::AccessKey> key,
                                     Duration pause);
 

@@ -18,14 +18,14 @@ Result<void> outcome_of(const Result<T>& result) {
   return fail(result.error());
 }
 
-// Without its slash.
+// Returns the prefix without its trailing slash.
 std::string directory(const std::string& prefix) { return prefix.substr(0, prefix.size() - 1); }
 
 model::Status status_of_error(const Error& error) {
   switch (error.code) {
     case Code::kNotFound:
     case Code::kExists:
-    case Code::kTooLarge:  // small files that are joined
+    case Code::kTooLarge:  // from concatenating small files
     case Code::kPrecondition: return model::Status::kPathRefused;
     case Code::kDenied: return model::Status::kDenied;
     case Code::kInvalid: return model::Status::kInvalid;
@@ -96,7 +96,7 @@ Task<Result<void>> NativeCommands::call(std::string root, model::Request request
 }
 
 // Leaves out directories, and the empty objects that stand for them. Only a listing of one page is
-// of one moment.
+// atomic.
 Task<Result<void>> NativeCommands::list_trash(std::string root, model::Answer& answer) {
   auto page = co_await client_.list("/.trash", "", limits::kListPageMax);
   if (!page && page.error().is(Code::kNotFound)) co_return Result<void>();

@@ -15,7 +15,7 @@ class NativeCommands {
  public:
   explicit NativeCommands(nodes::Client& client) : client_(client) {}
 
-  // kUnavailable, with which the cluster promises that nothing changed.
+  // Fails only with kUnavailable, which guarantees that nothing changed.
   Task<Result<model::Answer>> perform(std::string bucket, model::Request request, Buffer bytes);
 
  private:
@@ -24,7 +24,7 @@ class NativeCommands {
   Task<Result<void>> list_trash(std::string root, model::Answer& answer);
 
   nodes::Client& client_;
-  std::unique_ptr<nodes::Appender> appender_;  // that was opened last
+  std::unique_ptr<nodes::Appender> appender_;  // the most recently opened appender
 };
 
 }  // namespace dogfs::sim

@@ -15,7 +15,7 @@ metadata::CreateBucket versioned_bucket(std::string name);
 
 Task<Result<metadata::ObjectChanged>> change_object(nodes::Client& client,
                                                     metadata::Operation operation);
-// Of an object or a part.
+// Stores an object, or a part of a multipart upload.
 Task<Result<metadata::ObjectChanged>> put_object(nodes::Client& client, metadata::ObjectWrite write,
                                                  std::string bytes = {},
                                                  metadata::Labels labels = {});

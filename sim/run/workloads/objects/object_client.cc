@@ -81,7 +81,7 @@ Task<bool> ObjectClient::perform(BucketRun& bucket, Step step) {
     if (!answers) {
       exchange.answer.text = describe(exchange.request) + ": " + answers.error().message;
       env_.log().debug("{}: not served: {}", bucket.name, exchange.answer.text);
-      exchange.request = {.verb = model::Verb::kHead};  // an open read counts for nothing
+      exchange.request = {.verb = model::Verb::kHead};  // the oracle ignores an unanswered read
       continue;
     }
     exchange.answer = last_answer_ = (*answers)[i];

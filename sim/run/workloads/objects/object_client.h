@@ -22,8 +22,8 @@ struct BucketRun {
   std::string name;
   RequestSource source;
   model::BucketHistory history;
-  std::vector<std::pair<uint32_t, Sample>> samples;  // each behind the number of its client
-  // WireContext::epoch. It is taken once, since two real clocks begin their seconds apart.
+  std::vector<std::pair<uint32_t, Sample>> samples;  // each with the number of its client
+  // The value for WireContext::epoch. Read once, since two real clocks' seconds are not aligned.
   std::optional<int64_t> epoch;
   // The client whose request began before the cluster's upgrade, and has not ended; 0: none.
   uint32_t alone = 0;
@@ -32,14 +32,14 @@ struct BucketRun {
 // Every caller but the anonymous one has a key.
 nodes::AccessKey access_key_of(model::Who who);
 
-// Makes the users and the trash of the site, and tries until that is done.
+// Creates the site's users and sets up its trash, retrying until that succeeds.
 Task<> set_up_site(Env& env, nodes::Client& client, model::Site site);
-// False: the cluster cannot encrypt.
+// Returns false if the cluster cannot encrypt.
 Task<bool> create_kms_key(Env& env, nodes::Client& client);
 
 class ObjectClient {
  public:
-  // `number`: as model::Exchange::client.
+  // `number` identifies the client in model::Exchange::client.
   ObjectClient(const RunClock& clock, Env& env, nodes::Client& client, Address gateway,
                uint32_t number)
       : clock_(clock),
@@ -48,15 +48,15 @@ class ObjectClient {
         gateway_(env, std::move(gateway)),
         number_(number) {}
 
-  // False: no answer came that says anything.
+  // Returns false if no definite answer arrived.
   Task<bool> perform(BucketRun& bucket, Step step);
   // Repeats a read until it is answered.
   Task<model::Answer> insist(BucketRun& bucket, model::Request read);
-  // Reads all that the bucket holds, with the root key. `overdue`: as of model::Request.
+  // Reads the whole bucket with the root key. `overdue` sets model::Request::overdue.
   Task<> audit(BucketRun& bucket, bool overdue);
 
  private:
-  // kUnavailable: nothing was sent, or nothing changed.
+  // Returns kUnavailable if nothing was sent, or nothing changed.
   Task<Result<std::vector<model::Answer>>> ask(BucketRun& bucket, Step step);
 
   const RunClock& clock_;

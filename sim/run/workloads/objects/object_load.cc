@@ -25,9 +25,9 @@ constexpr const char* kObjectChecker = "object-checker";
 constexpr Duration kLoadPause = 100ms;
 constexpr uint32_t kClientsPerBucket = 3;
 constexpr size_t kRequestsPerBucket = 120;
-constexpr size_t kWindUpAfter = 90;  // in every third bucket
+constexpr size_t kWindUpAfter = 90;  // requests until every third bucket is deleted
 constexpr int64_t kOpenChangesPerBucket = 4;
-constexpr size_t kBucketsMax = 1000;  // their names have three digits
+constexpr size_t kBucketsMax = 1000;  // bucket names have three digits
 // An election, and then an object, its noncurrent version and its delete marker expire one after
 // the other, each within three days of two seconds.
 constexpr Duration kExpiredWithin = 26s;
@@ -37,7 +37,7 @@ bool is_used_up(const model::BucketHistory& history) {
   const auto open_changes = std::ranges::count_if(history, [](const model::Exchange& exchange) {
     return exchange.open() && !is_read(exchange.request.verb);
   });
-  // Each other client may have a request under way.
+  // Each other client may have a request in flight.
   return history.size() >= kRequestsPerBucket ||
          open_changes >= kOpenChangesPerBucket + kClientsPerBucket - 1;
 }
@@ -66,7 +66,7 @@ bool demands_service_without_two_servers(const Scenario& scenario) {
   });
 }
 
-// In a third of the runs.
+// Generates object clients for a third of the runs.
 Objects draw_objects(Random random) {
   Objects load;
   if (!random.chance(1, 3)) return load;
@@ -80,8 +80,8 @@ Objects draw_objects(Random random) {
   return load;
 }
 
-// Gateways die. Some clusters are upgraded, and then the leader dies while it moves the versions of
-// objects: faults wait for the upgrade, so this one comes at once.
+// Adds gateway crashes. Some clusters are upgraded, and then the leader dies while it moves the
+// versions of objects: faults wait for the upgrade, so this fault comes at once.
 void draw_object_faults(Random random, Scenario& scenario) {
   if (scenario.objects.clients == 0) return;
   for (uint64_t i = random.below(12); i > 0; --i)
@@ -171,7 +171,7 @@ Task<> ObjectLoad::gateway_main(Env& env, uint32_t number) {
   options.s3.keys = {access_key_of(model::Who::kRoot)};
   options.lifecycle_day_seconds = to_ms(site_.day) / 1000;
   if (sign_ons_) options.sso = SignOnLoad::gateway_options();
-  // It counts as TLS, which customer keys need.
+  // A pass-through that counts as TLS, which SSE-C requires.
   options.secure = [](Stream stream) { return stream; };
   nodes::Gateway gateway(env, std::move(options));
   (void)co_await gateway.run();
@@ -191,7 +191,7 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
                        machines_.gateway_address(gateways_[number % gateways_.size()]), number);
   for (const auto& bucket : buckets_)
     if (bucket->alone == number) bucket->alone = 0;  // this client was killed
-  // After a request without an answer it only reads, until the cluster answers again.
+  // After a request without an answer the client only reads, until the cluster answers again.
   const Step probe{.requests = {{.verb = model::Verb::kListVersions}}};
   for (bool answered = true; !stopping_ && machines_.now() < Instant(load_.until);) {
     BucketRun& bucket = bucket_for(number);
@@ -211,7 +211,7 @@ Task<> ObjectLoad::run_client(Env& env, nodes::Client& client, uint32_t number) 
     answered = co_await objects.perform(bucket, std::move(step));
     if (bucket.alone == number) bucket.alone = 0;
     if (bucket.source.has_lifecycle()) lifecycles_used_ = machines_.now();
-    // Clients wake together, so that they meet in the middle of their requests.
+    // Clients wake together, so that their requests overlap.
     const Duration beat = 2 * std::max<Duration>(set_up_ ? load_.think : kLoadPause / 4, 1us);
     if (!answered) co_await env.sleep(kLoadPause);
     if (random.chance(1, 2)) co_await env.sleep(beat - machines_.now().time_since_epoch() % beat);
@@ -247,7 +247,7 @@ Task<> ObjectLoad::run_checker(Env& env, nodes::Client& client) {
   verified_ = true;
 }
 
-// In half of the simulated runs, at their beginning: then no other object is due first.
+// Stalls the sweeper in half of the simulated runs, at the start, when no other object is due.
 Task<> ObjectLoad::hold_up_sweeper(Env& env, nodes::Client& client) {
   Random random = machines_.random("sweeper trial", 0);
   Cluster* cluster = machines_.simulated();
@@ -301,7 +301,7 @@ void ObjectLoad::judge(const RunEvidence&) {
   }
 }
 
-// A request of unknown outcome has no end, and is drawn until its client's next one.
+// A request of unknown outcome has no end, so it is shown until its client's next request.
 void ObjectLoad::record(Recording& recording) const {
   std::set<std::pair<uint32_t, Instant>> beginnings;
   for (const auto& bucket : buckets_)

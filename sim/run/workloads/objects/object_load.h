@@ -34,9 +34,8 @@ class ObjectLoad final : public WorkloadRun {
 
   // Makes the users, and starts gateways and clients.
   void start() override;
-  // Faults may come: the clients run, and the cluster has the newest version.
-  // Also, no request from before an upgrade is under way: it is several entries, and may not be
-  // cut.
+  // Whether faults may begin: the clients run, the cluster has the newest version, and no request
+  // from before an upgrade is in flight. Such a request spans several log entries and must finish.
   bool started() const override;
   void stop() override { stopping_ = true; }
   bool ended() const override { return running_ == 0; }
@@ -64,7 +63,7 @@ class ObjectLoad final : public WorkloadRun {
   const Objects load_;
   const model::Site site_;
   const Instant faults_until_;
-  const bool clocks_jump_;  // or are real: the model cannot tell the age of an object
+  const bool clocks_jump_;  // clocks jump or are real, so the model cannot tell an object's age
   const bool upgrades_;
   std::vector<std::string> gateways_;
   std::vector<std::string> clients_;

@@ -1,4 +1,4 @@
-// How a RequestSource draws one request.
+// How a RequestSource generates one request.
 
 #include <algorithm>
 #include <utility>
@@ -133,7 +133,7 @@ class RequestSource::Draw {
       request_.sse = static_cast<model::Sse>(random_.between(1, 4));
   }
 
-  // Mostly the key that is needed, as far as that is known.
+  // Usually returns the SSE-C key that the object needs, as far as that is known.
   model::Sse offered_key(model::Sse needed) {
     constexpr model::Sse kKeys[] = {model::Sse::kNone, model::Sse::kCustomerA,
                                     model::Sse::kCustomerB};
@@ -347,7 +347,7 @@ class RequestSource::Draw {
     return std::ranges::any_of(
         source_.keys_, [&](const std::string& other) { return other.starts_with(key + '/'); });
   }
-  // Empty: there is none. With `file`, its path is never a directory.
+  // Picks a key that is a plain path, or "" if none is. With `file`, it is never a directory.
   std::string plain_key(bool file) {
     std::vector<std::string> keys = source_.keys_;
     std::erase_if(keys, [&](const std::string& key) {
@@ -366,7 +366,7 @@ class RequestSource::Draw {
     request_.key.clear();
     request_.key = plain_key(verb == Verb::kDelete);
     if (has_source) request_.source = plain_key(true);
-    // Encrypted files take no records, and are joined only with their like.
+    // Encrypted files allow no appends, and can be concatenated only with equally encrypted files.
     if (source_.encrypts_ && verb >= Verb::kConcatenate) return list_all();
     // Quotas count appended bytes late.
     if (request_.key.empty() || (has_source && request_.source.empty()) ||
@@ -398,7 +398,7 @@ class RequestSource::Draw {
       request_.key = key;
       return;
     }
-    // A tree with a locked or a not yet moved version goes file by file.
+    // A tree with a locked or a not yet moved version is moved file by file.
     if (one_in(2) && !source_.locks_ && !source_.began_old_ && source_.unused_name_ <= 'z') {
       request_.verb = Verb::kMoveTree;
       request_.source = "d/";

@@ -1,4 +1,4 @@
-// What a RequestSource is about, and what it learns. request_draw.cc draws the requests.
+// How a RequestSource picks its features and learns from answers. See request_draw.cc for the rest.
 
 #include "sim/run/workloads/objects/request_source.h"
 

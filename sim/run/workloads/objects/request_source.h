@@ -1,7 +1,7 @@
 #pragma once
-// RequestSource: draws the requests to one bucket. Each bucket has subjects of its own, such as
-// locks or native commands, so that requests meet often. Ids and ETags come from earlier answers,
-// and may be stale. Shared by the clients of the bucket; pure.
+// RequestSource: generates the requests to one bucket. Each bucket exercises only a few features,
+// such as locks or native commands, so that requests often interact. Ids and ETags come from
+// earlier answers, and may be stale. Shared by the clients of the bucket; pure.
 
 #include <deque>
 #include <map>
@@ -17,20 +17,20 @@ namespace dogfs::sim {
 struct SourceOptions {
   size_t keys = 5;
   uint64_t size_max = 1 << 10;
-  uint32_t large_parts = 0;  // at most so many parts of 5 MiB
+  uint32_t large_parts = 0;  // the maximum number of 5 MiB parts
   bool trash = false;
   bool lifecycles = true;
-  bool short_retentions = true;  // they need clocks that do not jump
-  bool encryption = false;       // the ring has the key kKmsKeyName
-  bool old_cluster = false;      // S3 alone, without lifecycles and quotas
+  bool short_retentions = true;  // short retentions need clocks that do not jump
+  bool encryption = false;       // the key ring has the key kKmsKeyName
+  bool old_cluster = false;      // generate only S3 requests, without lifecycles and quotas
 };
 
 // One call of a client. Several requests are one DeleteObjects, or one removal of a directory.
 struct Step {
   std::vector<model::Request> requests;
   Buffer bytes = {};
-  Duration delay = {};  // before the call, to meet a request of another client
-  Duration pause = {};  // in the middle of a body
+  Duration delay = {};  // the wait before the call, to overlap another client's request
+  Duration pause = {};  // the wait in the middle of an HTTP body
 };
 
 class RequestSource {
@@ -40,7 +40,7 @@ class RequestSource {
   Step next(Random random, Instant now);
   void learn(const model::Exchange& exchange);
 
-  // From now on the cluster has the newest version.
+  // Call when the cluster has been upgraded to the newest version.
   void upgraded() { options_.old_cluster = false; }
   // From now on requests aim at deleting the bucket.
   void wind_up() { winding_up_ = true; }
@@ -64,15 +64,15 @@ class RequestSource {
   SourceOptions options_;
   std::vector<std::string> keys_;
   model::Who owner_ = model::Who::kAlice;
-  // The subjects.
+  // The features that this bucket's requests exercise.
   bool versions_ = false, suspends_ = false, locks_ = false, lifecycle_ = false, shared_ = false;
   bool quota_ = false, files_ = false, uploads_ = false, encrypts_ = false;
 
-  std::vector<model::Request> opening_;  // makes the bucket
-  size_t opened_ = 0;                    // so many of these were answered
+  std::vector<model::Request> opening_;  // the first requests, which create the bucket
+  size_t opened_ = 0;                    // how many requests of `opening_` were answered
   bool winding_up_ = false;
   bool began_old_ = options_.old_cluster;
-  char unused_name_ = 'o';  // for a directory; no key begins with it, or a later letter
+  char unused_name_ = 'o';  // the next directory name; no key begins with this or a later letter
   std::deque<model::Item> versions_seen_;  // the latest last
   std::vector<model::Item> last_listing_;
   std::map<std::string, std::string> etags_;         // by key
@@ -80,7 +80,7 @@ class RequestSource {
   std::deque<KnownUpload> uploads_seen_;
   std::vector<model::Item> trash_;
   std::optional<model::Request> next_page_;
-  std::optional<KnownUpload> replaced_;  // a part of it is being replaced: time to complete it
+  std::optional<KnownUpload> replaced_;  // an upload to complete while one of its parts is replaced
 };
 
 }  // namespace dogfs::sim

@@ -1,4 +1,4 @@
-// The requests of the model as those of REST, and their answers. Their keys are plain paths.
+// Converts the model's requests to REST, and the answers back. The keys are plain paths.
 
 #include <string>
 #include <string_view>
@@ -53,7 +53,7 @@ model::Answer from_rest(const model::Request& request, const nodes::S3Answer& an
   const auto refusal = [&](Status status) {
     return model::Answer{.status = status, .text = answer.body.substr(0, answer.body.find('\n'))};
   };
-  // As ConditionalRequestConflict of S3: the request met another.
+  // Like S3's ConditionalRequestConflict: the request conflicted with a concurrent request.
   if (answer.status == 409 && answer.body.contains("; try again")) return refusal(Status::kUnknown);
   switch (answer.status) {
     case 304: return refusal(Status::kNotModified);

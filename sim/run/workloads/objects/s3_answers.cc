@@ -1,4 +1,4 @@
-// The answers of S3 as those of the model.
+// Converts S3 responses to the model's answers.
 
 #include <algorithm>
 #include <utility>
@@ -56,7 +56,7 @@ model::Answer refusal_in(const pugi::xml_node& error) {
   return {.status = status_of_code(code, message), .text = fmt::format("{}: {}", code, message)};
 }
 
-// An answer without a body has no code.
+// A response without a body has no S3 error code, so only its HTTP status can be used.
 Status status_without_body(int status) {
   constexpr std::pair<int, Status> kStatuses[] = {
       {304, Status::kNotModified}, {400, Status::kInvalid},      {403, Status::kDenied},
@@ -88,7 +88,7 @@ model::Retention retention_in(const WireContext& context, const http::Headers& h
   if (mode.empty()) return {};
   const auto date = http::parse_iso_date(headers.get("x-amz-object-lock-retain-until-date"));
   Instant until{std::chrono::seconds(date.value_or(0) - context.epoch)};
-  // A day from some moment of the run, by a clock that may have jumped by some hours.
+  // A default retention ends a day after some moment of the run, by a clock that may be hours off.
   constexpr Duration kJumps = std::chrono::hours(12);
   if (until > model::kDefaultRetentionEnds - kJumps &&
       until < model::kDefaultRetentionEnds + kJumps)

@@ -1,4 +1,4 @@
-// The requests of the model as those of S3.
+// Converts the model's requests to S3 requests.
 
 #include <utility>
 
@@ -77,7 +77,7 @@ class S3RequestWriter {
     out_.headers.add("x-amz-object-lock-retain-until-date", retained_until());
   }
 
-  // In one of the ways that SDKs have.
+  // Sends the body in one of the encodings that SDKs use.
   void send_bytes() {
     out_.method = "PUT";
     out_.body = bytes_;
@@ -135,7 +135,7 @@ class S3RequestWriter {
     const bool enables = request_.versioning == model::Versioning::kEnabled;
     switch (request_.verb) {
       case Verb::kList:
-        // Pages of two have the first version of the listing.
+        // Requests with a page size of two use version 1 of ListObjects.
         if (request_.limit == 2) return list("", "marker", "", "max-keys");
         add_parameter("list-type", "2");
         return list("", "start-after", "", "max-keys");
@@ -185,7 +185,8 @@ class S3RequestWriter {
     send("PUT", "");
   }
 
-  // If the gateway overlooks the unknown word, the request runs as a plain PUT or DELETE.
+  // If the gateway overlooks the unknown parameter or header, the request runs as a plain PUT or
+  // DELETE.
   void ask_unsupported() {
     struct Unknown {
       std::string_view method;

@@ -146,7 +146,7 @@ Task<> SignOnLoad::start(Env& env, nodes::Client& client) {
   for (Host* host : {&provider_, &person_}) world_.after(0s, [host] { host->boot(); });
 }
 
-// An attempt of unknown outcome may have made the key, so all attempts give it the same end.
+// An attempt of unknown outcome may have made the key, so all attempts give it the same expiry.
 Task<> SignOnLoad::make_expiring_key(Env& env, nodes::Client& client) {
   if (!key_expires_)
     key_expires_ = env.wall_now().seconds() +
@@ -168,7 +168,7 @@ Task<> SignOnLoad::use_expiring_key(Env& env, Address gateway) {
   record(request, answer);
 }
 
-// The other draws lead to this too rarely.
+// Random choices alone exceed a session policy too rarely.
 Task<> SignOnLoad::overstep_session_policy(Env& env, Address gateway) {
   co_await assume_role(env, gateway, {.beyond_policy = true}, policy_allowing("s3:GetObject"));
   if (!held_.empty()) co_await use(env, gateway, held_.front());
@@ -221,7 +221,7 @@ Task<> SignOnLoad::run_client(Env& env) {
   ended_ = true;
 }
 
-// A gateway that has just served a leaver must notice the removal, too.
+// A gateway that has just served a user who is being removed must notice the removal, too.
 Task<> SignOnLoad::remove_leavers(Env& env, Address gateway) {
   co_await sign_on(env, gateway, {.leaver = true}, "");
   co_await assume_role(env, gateway, {.leaver = true}, "");

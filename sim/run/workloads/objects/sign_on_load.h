@@ -1,7 +1,7 @@
 #pragma once
 // SignOnLoad: an identity provider that rotates its keys, and a client that trades its tokens for
 // temporary credentials, or gets them with an access key. Some tokens are flawed, credentials are
-// used at other gateways and after their end, and a group and a key are removed meanwhile. The
+// used at other gateways and after their expiry, and a group and a key are removed meanwhile. The
 // client only lists buckets, so the model of the buckets need not know it. Owned by the ObjectLoad,
 // outlives the processes.
 
@@ -21,14 +21,14 @@ class World;
 
 class SignOnLoad {
  public:
-  // With `expiring_key`, the client also uses an access key before and after its end, and often
-  // oversteps the policy of a session that began with an access key.
+  // With `expiring_key`, the client also uses an access key before and after its expiry, and often
+  // exceeds the policy of a session that began with an access key.
   SignOnLoad(World& world, std::vector<Address> gateways, bool expiring_key);
 
   static nodes::SsoOptions gateway_options();
   // Makes the groups, and starts the provider and the client.
   Task<> start(Env& env, nodes::Client& client);
-  // The client ends with credentials that work.
+  // Asks the client to stop once it has credentials that work.
   void stop() { stopping_ = true; }
   bool ended() const { return ended_; }
 
@@ -39,7 +39,7 @@ class SignOnLoad {
   struct Credentials {
     nodes::AccessKey key;
     std::string token;
-    SignOnRequest rights;  // with the end
+    SignOnRequest rights;  // includes the expiry time
   };
 
   Task<> run_provider(Env& env);
@@ -53,7 +53,7 @@ class SignOnLoad {
   Task<> ask_for_credentials(Env& env, Address gateway, SignOnRequest wanted,
                              nodes::S3Request request);
   Task<bool> use(Env& env, Address gateway, Credentials credentials);
-  // False: the answer was not definite, or was a refusal.
+  // Records the request. Returns false if the answer was indefinite or a refusal.
   bool record(SignOnRequest request, const Result<nodes::S3Answer>& answer);
   uint64_t current_key() const;
 

@@ -15,8 +15,8 @@ struct WireContext {
   int64_t epoch = 0;  // the wall clock when the run began, in seconds
 };
 
-// `bytes`: of an object or a part. Several requests are deletes of different keys, and go as one
-// DeleteObjects.
+// `bytes` is the content of an object or a part. Several requests are deletes of different keys,
+// and go as one DeleteObjects.
 nodes::S3Request to_s3(const WireContext& context, const std::vector<model::Request>& requests,
                        const Buffer& bytes);
 // An answer for each request.
@@ -28,16 +28,16 @@ nodes::S3Request to_rest(const WireContext& context, const model::Request& reque
                          const Buffer& bytes);
 model::Answer from_rest(const model::Request& request, const nodes::S3Answer& answer);
 
-// If-Match, If-None-Match and Range.
+// Adds the request's If-Match, If-None-Match and Range headers.
 void add_conditions(const model::Request& request, http::Headers& headers);
-// `prefix`: "x-amz-", or "x-amz-copy-source-".
+// Adds the encryption headers. `prefix` is "x-amz-" or "x-amz-copy-source-".
 void add_encryption(model::Sse sse, std::string_view prefix, http::Headers& headers);
 std::string encryption_document(model::Sse sse, bool blocks_customer_keys);
 model::Sse sse_of_method(std::string_view method);
-// Absent: the answer does not tell which customer's key it is.
+// Returns nothing if the headers do not tell which SSE-C key was used.
 std::optional<model::Sse> encryption_in(const http::Headers& headers);
 std::string without_quotes(std::string_view etag);
-// A full disk has the code of a quota. Its refusal says nothing about the bucket.
+// A full disk gives the same error code as a quota, but says nothing about the bucket's state.
 model::Status lack_of_space(std::string_view message);
 
 }  // namespace dogfs::sim

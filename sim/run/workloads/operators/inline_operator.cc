@@ -28,7 +28,8 @@ class InlineOperator final : public WorkloadRun {
  private:
   Task<> keep_changing(Desk desk) {
     constexpr std::array<uint32_t, 6> kSizes = {0, 64, 512, 4096, 16384, limits::kInlineBytesMax};
-    // The search for an order knows one limit for joined files, so runs with joins keep theirs.
+    // The linearizability search knows one inline limit for concatenation, so such runs keep
+    // theirs.
     const bool joins = std::ranges::any_of(
         scenario_.workload, [](const Workload& load) { return load.mix.concatenate > 0; });
     const uint32_t most = joins ? scenario_.cluster.inline_bytes : limits::kInlineBytesMax;

@@ -32,12 +32,12 @@ Task<> ServerOperator::begin_drain() {
   const std::string server = servers_[env_.random().below(servers_.size())];
   const auto begun = co_await admin_.change_servers({server}, Action::kEmpty);
   ++(begun ? counts_.drains : counts_.refused);
-  // Whether an unknown one took place is asked no more: it is treated as if it had.
+  // A drain request of unknown outcome is treated as if it had succeeded.
   if (begun || begun.error().is(Code::kUnknown)) emptied_ = server;
   unanswered_ = !begun;
 }
 
-// It is cancelled half way sometimes, and when it has come to its end.
+// Cancels the drain when it has finished, and sometimes halfway.
 Task<> ServerOperator::look_after_drain() {
   const auto view = co_await admin_.change_servers({emptied_}, Action::kTell);
   const bool empty = view && view->shards() == 0;
@@ -47,7 +47,7 @@ Task<> ServerOperator::look_after_drain() {
   emptied_.clear();
 }
 
-// A server with one disk refuses. One that does not hear the end goes on with its other disk.
+// A server with one disk refuses. A server that misses the cancellation uses its other disk.
 Task<> ServerOperator::drain_a_disk() {
   using DiskAction = nodes::GroupAdmin::DiskAction;
   const auto view = co_await admin_.change_servers({servers_[env_.random().below(servers_.size())]},

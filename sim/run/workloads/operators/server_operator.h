@@ -1,9 +1,9 @@
 #pragma once
-// ServerOperator: the person who looks after the chunk servers. Now and then it has one emptied, or
-// thinks better of it, or asks whether some may stop. At most one is being emptied at a time. In
-// the end all serve again. Of a server with several disks it empties one for a moment.
+// ServerOperator: a simulated administrator of the chunk servers. Now and then it drains a server,
+// cancels a drain, briefly drains one of a server's disks, or asks ok-to-stop. At most one server
+// drains at a time. In the end all servers are back in service.
 //
-// Node code: owned by the root task of a client that no fault touches.
+// Node code: owned by the root task of a client that is exempt from faults.
 
 #include <cstdint>
 #include <string>
@@ -24,9 +24,9 @@ class GroupAdmin;
 namespace dogfs::sim {
 
 struct ServerCounts {
-  uint64_t drains = 0;     // that were begun
-  uint64_t cancelled = 0;  // of them
-  uint64_t emptied = 0;    // of them, to the end
+  uint64_t drains = 0;     // drains started
+  uint64_t cancelled = 0;  // drains cancelled
+  uint64_t emptied = 0;    // drains completed
   uint64_t disk_drains = 0;
   uint64_t questions = 0;
   uint64_t refused = 0;
@@ -34,14 +34,14 @@ struct ServerCounts {
 
 class ServerOperator {
  public:
-  // All outlive it. `servers`: the names of all chunk servers.
+  // The references must outlive this object. `servers` has the names of all chunk servers.
   ServerOperator(Env& env, nodes::GroupAdmin& admin, std::vector<std::string> servers,
                  ServerCounts& counts)
       : env_(env), admin_(admin), servers_(std::move(servers)), counts_(counts) {}
 
-  // One thing at a time, with pauses up to twice as long, until `*done`.
+  // Performs one action at a time, with pauses of up to twice `pause`, until `*done` is set.
   Task<> work(Duration pause, const bool* done);
-  // Returns when nothing is being emptied any more.
+  // Puts all servers back in service, and returns when no drain is left.
   Task<> let_all_serve();
 
  private:
@@ -54,11 +54,11 @@ class ServerOperator {
   nodes::GroupAdmin& admin_;
   const std::vector<std::string> servers_;
   ServerCounts& counts_;
-  std::string emptied_;      // by name; empty: none
-  bool unanswered_ = false;  // its drain
+  std::string emptied_;      // the name of the server being drained, if any
+  bool unanswered_ = false;  // the drain request got no answer
 };
 
-// Nothing is missing, and nothing is to be moved.
+// Whether the report shows no missing shard and no shard to move.
 bool is_whole(const proto::RepairReport& report);
 
 }  // namespace dogfs::sim

@@ -14,7 +14,7 @@ namespace dogfs::sim {
 namespace {
 
 constexpr Duration kSuccessionLooksEvery = 500ms;
-constexpr Duration kSwitchedOffAfter = 2s;  // its replacement
+constexpr Duration kSwitchedOffAfter = 2s;  // counted from the old server's replacement
 
 class Succession final : public WorkloadRun {
  public:
@@ -46,7 +46,7 @@ class Succession final : public WorkloadRun {
     }
   }
 
-  // The view tells what became of a request, whatever its answer was.
+  // The group's membership shows whether a request took effect, whatever its answer was.
   Task<> replace(Desk desk, const Host* old, const Host* successor) {
     for (;;) {
       co_await desk.env.sleep(kSuccessionLooksEvery);

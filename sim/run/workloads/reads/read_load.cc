@@ -22,7 +22,7 @@ Task<> insist_on_upgrade(Env& env, nodes::GroupAdmin& admin) {
   while (!co_await admin.upgrade(false)) co_await env.sleep(kReadLoadPause);
 }
 
-// In a third of the runs. Some clusters begin at a version that writes shard files of format 1.
+// Adds readers to a third of the runs. Some clusters start at a version with shard format 1.
 void draw_reading(const Random& of_run, Scenario& scenario) {
   Random random = of_run.fork("reading");
   if (!random.chance(1, 3)) return;
@@ -81,7 +81,7 @@ void ReadLoad::count(Tally& tally) const {
   for (const auto& [name, count] : record_.tally) tally[name] += count;
 }
 
-// Some caches are so small that everything is pushed out again.
+// Some caches are so small that everything is evicted.
 Task<> ReadLoad::client_main(Env& env, uint32_t number) {
   nodes::ClientOptions options = machines_.client_options();
   options.cache_bytes = size_t{128 << 10} << env.random().below(6);
@@ -107,7 +107,7 @@ Task<> ReadLoad::run_reader(Env& env, nodes::Client& client, uint32_t number) {
     reader.report_as({});
     if (run_.scenario.expect.durable) co_await reader.read_undisturbed();
   }
-  co_await env.sleep(kReadLoadPause);  // holds are released
+  co_await env.sleep(kReadLoadPause);  // lets the pins be released
   verified_[number] = true;
 }
 

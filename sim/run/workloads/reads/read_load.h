@@ -20,21 +20,21 @@ class ReadLoad final : public WorkloadRun {
   explicit ReadLoad(const RunContext& run);
 
   void start() override;
-  // In a cluster that began at an old version: the lasting files are stored, and it is upgraded.
+  // If the cluster began at an old version, true once the permanent files exist and it is upgraded.
   bool started() const override { return !upgrades_; }
-  // The clients change no file any more.
+  // Stops the clients from changing files.
   void stop() override {
     load_.until = {};
     if (rewrites_) rewrites_->stop();
   }
-  // The clients read the files that nobody has disturbed, and close all.
+  // Makes the clients read every file that was not truncated, replaced or removed, and close all.
   void verify() override {
     verifying_ = true;
     if (keys_) keys_->verify();
   }
   bool verified() override;
   void count(Tally& tally) const override;
-  // The pins, and the disks of an encrypted run.
+  // Checks the pins and, in an encrypted run, searches the disks for plaintext.
   void judge(const RunEvidence& evidence) override;
 
  private:

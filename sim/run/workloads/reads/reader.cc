@@ -21,10 +21,10 @@ constexpr size_t kOpenedMax = 12;
 constexpr size_t kDroppedMax = 3;
 constexpr Duration kReaderPause = 200ms;
 constexpr Duration kDroppedReadWithin = 60s;  // in a healed cluster
-// Behind the grace: the leader's next look at garbage, and a heartbeat.
+// The time after the grace period for the leader's next garbage scan and a heartbeat.
 constexpr Duration kDeletedAfterGrace = 2s;
 
-// A border of some kind, or a byte beside it; also behind the end.
+// Picks an offset at or next to a boundary, such as a cell's; sometimes beyond the end.
 uint64_t draw_border(Random& random, uint64_t size, uint64_t cell,
                      const std::vector<uint64_t>& joints) {
   const uint64_t anywhere = random.below(size + 1);
@@ -54,8 +54,8 @@ std::string Reader::draw_customer_key() {
   return std::string(make_bytes(metadata::kDataKeyBytes, random_.next()).text());
 }
 
-// A small file lies inline or in a pack, where the cluster has these. A large file has cells of
-// one, two or two and a half checksum units.
+// A small file is stored inline or in a pack, where the cluster has these. A large file has cells
+// of one, two or two and a half checksum units.
 Task<Result<Reader::File>> Reader::store(std::string path, bool small, bool in_blocks,
                                          std::string customer_key) {
   constexpr std::array<uint32_t, 3> kCells = {0, 64 << 10, 80 << 10};
@@ -115,7 +115,7 @@ Task<> Reader::step() {
   note_counts();
 }
 
-// A dropped file is not read within the grace, so that no cache has its bytes afterwards.
+// A removed file is not read during its grace period, so that no cache has its bytes afterwards.
 Task<> Reader::use_dropped() {
   if (!pin_random_.chance(1, 4)) co_return;
   const size_t index = pin_random_.below(kDroppedMax);
@@ -200,7 +200,7 @@ Task<Result<void>> Reader::change_bytes(File& file) {
   co_return Result<void>();
 }
 
-// By a record, or by another file. An encrypted file takes no records.
+// Appends a record or concatenates another file. An encrypted file allows no appends.
 Task<Result<void>> Reader::extend(File& file) {
   constexpr uint64_t kExtendedUpTo = 600 << 10;
   Buffer more;
@@ -227,7 +227,7 @@ Task<Result<void>> Reader::extend(File& file) {
   co_return Result<void>();
 }
 
-// One range, or a stream of short ones.
+// Reads one range, or a sequence of short ranges.
 Task<> Reader::read_some(Opened opened, Random random) {
   const File& file = opened.version;
   const auto border = [&] {
@@ -261,7 +261,7 @@ Task<bool> Reader::read(Opened opened, ec::ByteRange range) {
   co_return got.has_value();
 }
 
-// Only the log tells whether the pin had expired, so failures are judged at the end.
+// Only the log tells whether the pin had expired, so failures are checked at the end.
 void Reader::note_pinned_read(const Opened& opened, const Result<Buffer>& got) {
   const Instant now = record_.clock.now();
   if (!got && gives_file_up(got.error(), record_.durable))
@@ -273,7 +273,7 @@ void Reader::note_pinned_read(const Opened& opened, const Result<Buffer>& got) {
     ++record_.tally["pinned_reads.after_grace"];
 }
 
-// Until the file is read whole, or given up.
+// Retries until the removed file is read in full, or is reported as lost.
 Task<> Reader::insist_on_dropped(Opened opened) {
   const Instant deadline = record_.clock.now() + kDroppedReadWithin;
   const InodeId id = opened.file->file().file;

@@ -20,7 +20,7 @@
 
 namespace dogfs::sim {
 
-// What the readers of a run share; outlives the processes.
+// The settings and results that all readers of a run share. Outlives the simulated processes.
 struct ReadRecord {
   Violations& violations;
   const RunClock& clock;
@@ -29,7 +29,7 @@ struct ReadRecord {
   bool durable = true;
   uint32_t usual_cell_bytes = 0;
   bool encrypted = false;
-  uint64_t last_number = 0;  // of files and of their bytes
+  uint64_t last_number = 0;  // the last number used for a file's name or content
   Tally tally;
   std::vector<PinnedFailure> pinned_failures;
 };
@@ -38,13 +38,13 @@ class Reader {
  public:
   Reader(Env& env, nodes::Client& client, ReadRecord& record);
 
-  // From now on its operations count as the service of this client; empty: of no client.
+  // Attributes later operations to `client` in the service metrics; to no client if it is empty.
   void report_as(std::string client) { host_ = std::move(client); }
-  // Stores and opens the files that stay as they are. `old_format`: for the tally.
+  // Stores and opens the files that never change. `old_format` only affects the run's counters.
   Task<> open_lasting(bool old_format);
   // Reads some open files while it changes a file, and opens that file again.
   Task<> step();
-  // Until every file that nobody has disturbed was read whole, and so was every pinned file.
+  // Retries until every pinned file, and every file without a destructive change, is read in full.
   Task<> read_undisturbed();
 
  private:
@@ -53,11 +53,11 @@ class Reader {
     Buffer bytes;
     std::string customer_key;
     uint64_t cell_bytes = 0;
-    std::vector<uint64_t> joints;  // where its extents meet
-    ec::ByteRange favourite;       // that is read from each version
-    // Shared by the versions that the next cut, replacement or removal disturbs.
+    std::vector<uint64_t> joints;  // the offsets of extent boundaries
+    ec::ByteRange favourite;       // a range that is read from every version
+    // Set by the next truncation, replacement or removal. Shared by all versions that it affects.
     std::shared_ptr<bool> disturbed = std::make_shared<bool>(false);
-    // Likewise for the next cut alone, against which a pin does not help.
+    // Like `disturbed`, but set only by a truncation, against which a pin does not protect.
     std::shared_ptr<bool> cut = std::make_shared<bool>(false);
   };
   struct Opened {
@@ -98,7 +98,7 @@ class Reader {
   std::vector<File> files_;
   std::vector<Opened> lasting_;
   std::vector<Opened> opened_;
-  std::vector<Opened> dropped_;  // pinned, and then removed or replaced
+  std::vector<Opened> dropped_;  // files that were pinned, and then removed or replaced
   nodes::ReadCounts noted_;
 };
 

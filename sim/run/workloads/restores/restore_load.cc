@@ -60,7 +60,7 @@ class RestoreLoad final : public WorkloadRun {
     awaited_.clear();
   }
 
-  // The first schedule fails until its directory comes.
+  // The first schedule fails until its directory is created.
   Task<Result<void>> set_schedules(Desk desk) {
     nodes::Client& client = desk.client;
     CO_TRY_VOID(
@@ -74,7 +74,7 @@ class RestoreLoad final : public WorkloadRun {
                                                       {pruned_, 6, std::to_string(kScheduledKept)});
   }
 
-  // True: no snapshot is left over.
+  // Checks the scheduled snapshots. Returns true if no surplus snapshot remains.
   Task<Result<bool>> judge_schedules(Desk desk) {
     CO_TRY(time, co_await desk.client.cluster_time());
     CO_TRY(parts, co_await nodes::snapshot_parts(desk.client, top_));

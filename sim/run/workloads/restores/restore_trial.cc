@@ -13,10 +13,10 @@
 namespace dogfs::sim {
 namespace {
 
-// By relative path: the attributes in words, and the bytes.
+// Maps each relative path to its attributes as text, and its bytes.
 using TreeInWords = std::map<std::string, std::pair<std::string, std::string>>;
 
-// Uses none of the queries by which a restore compares.
+// Describes a tree without the queries that the restore itself uses for comparing.
 Task<Result<TreeInWords>> tree_in_words(Env& env, nodes::Client& client, std::string top) {
   std::map<std::string, metadata::Attributes> entries;
   CO_TRY_VOID(co_await procedures::walk_tree(
@@ -39,7 +39,7 @@ Task<Result<TreeInWords>> tree_in_words(Env& env, nodes::Client& client, std::st
   co_return out;
 }
 
-// Empty: there is none.
+// Describes the first difference between the trees, or returns "" if there is none.
 std::string first_restore_flaw(const TreeInWords& wanted, TreeInWords found, bool removes) {
   for (const auto& [path, entry] : wanted) {
     const auto there = found.extract(path);
@@ -78,7 +78,7 @@ class RunningRestoreTrial : RestoreTrial {
   }
 
  private:
-  // All files have one time, and their lengths recur.
+  // All files get the same modification time, and many the same length.
   Task<Result<void>> put(std::string name) {
     nodes::MemorySource bytes(
         fmt::format("{:<{}x}", random.next(), name.ends_with("large") ? 20'000 : 20));

@@ -1,5 +1,5 @@
 #pragma once
-// One trial of a restore: builds a tree, takes a snapshot, makes mistakes, and restores the
+// One test case for a restore: builds a tree, takes a snapshot, damages the tree, and restores the
 // snapshot in place and elsewhere. A restore that reports success must give the snapshot's tree.
 
 #include <string>
@@ -13,14 +13,14 @@ namespace dogfs::sim {
 
 struct RestoreTrial {
   Desk desk;
-  std::string top;  // a new directory, so that no late request of an earlier trial reaches it
+  std::string top;  // a new directory, which no late request of an earlier case can reach
   Random random;
-  bool with_links = false;  // they enable mounts, which changes how the cluster frees files
+  bool with_links = false;  // links enable mounts, which changes how the cluster frees files
   Violations& violations;
   Tally& tally;
 };
 
-// An error ends the trial without a verdict. Its snapshots stay.
+// An error ends the test case without a result, and leaves its snapshots behind.
 Task<Result<void>> run_restore_trial(RestoreTrial trial);
 
 }  // namespace dogfs::sim

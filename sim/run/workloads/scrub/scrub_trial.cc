@@ -18,16 +18,16 @@ namespace {
 
 constexpr uint64_t kShardsSpoiledMax = 12;
 constexpr uint32_t kPassingErrorsMax = 3;
-// From a verdict to its log entry: a heartbeat or two, and the commit.
+// The time from detecting damage to its log entry: a heartbeat or two, and the commit.
 constexpr Duration kRecordedWithin = 5s;
-// A file that gives errors is read several times before it is judged, one such file after another.
-// Each may come before the shard that is awaited, also if it is garbage or an append log.
+// A file that gives errors is read several times before it is declared lost, one such file after
+// another. Each may come before the shard that is awaited, also if it is garbage or an append log.
 constexpr Duration kUnreadableJudgedWithin = 2s;
-// The scrub's pause behind each file, in bytes, and its time to open and read a small one.
+// The scrub's pause after each file, in bytes, and its time to open and read a small one.
 constexpr uint64_t kFileCostBytes = 4096;
 constexpr Duration kFileCost = 1ms;
 
-// Of the fullest disk at most. Passes over append logs may take half of the time.
+// An upper bound on one scrub pass over the disk. Append logs may take half of the time.
 Duration pass_time(const DiskImage& image, uint64_t bytes_per_second) {
   const Space space = image.space();
   const uint64_t files = image.files().size();
@@ -89,7 +89,7 @@ void ScrubTrial::make_reads_fail(Host& host, std::vector<HeldShard> shards) {
   }
 }
 
-// A shard that the pass under way has just left behind waits for the end of the next.
+// A shard that the current scrub pass has just visited must wait for the end of the next pass.
 void ScrubTrial::begin(uint64_t scrub_bytes_per_second) {
   began_ = world_.now();
   Duration pass{};
@@ -114,7 +114,7 @@ void ScrubTrial::verify() {
 
 bool ScrubTrial::verified() {
   if (world_.now() < next_look_) return false;
-  next_look_ = world_.now() + 500ms;  // a look reads whole shards
+  next_look_ = world_.now() + 500ms;  // each check reads whole shards
   std::erase_if(unfound_, [this](const HeldShard& shard) { return !census_.is_damaged(shard); });
   if (unfound_.empty()) return true;
   if (world_.now() - began_ < limit_) return false;
@@ -134,14 +134,14 @@ void ScrubTrial::count(Tally& tally) const {
 
 WorkloadKind scrub_workload() {
   return {.name = "the scrubs",
-          // The product's next pass would come a day later.
+          // Without scaled settings, the next scrub pass would come a day later.
           .is_in =
               [](const Scenario& scenario) {
                 return scenario.cluster.scrub_bytes_per_second > 0 && scenario.cluster.scaled;
               },
           .make = make_workload<ScrubTrial>,
           .verifies = "the scrub ended",
-          .verified_within = 24h,  // the trial has its own limit
+          .verified_within = 24h,  // ScrubTrial enforces its own deadline
           .figures = {"scrub_shards_found", "passing_read_errors"},
           .floors = {{"scrub_shards_found", 187}, {"passing_read_errors", 160}}};
 }

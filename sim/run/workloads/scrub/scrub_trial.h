@@ -1,9 +1,8 @@
 #pragma once
-// ScrubTrial: judges the scrub, at a time when no client reads and so nothing else stumbles over
-// damage. Every shard whose file is spoiled must be recorded as lost within one pass. In a
-// randomised run the trial first flips bits in some shards of the one server whose bytes may
-// suffer, and lets a few reads of others fail. That no sound shard is lost meanwhile is the
-// business of ShardCensus::check_verdicts. Owned by the run.
+// ScrubTrial: tests the scrub while no client reads, so that nothing else can find damage. Every
+// corrupt shard must be recorded as lost within one pass. In a randomised run it first flips bits
+// in some shards of the one server that may be damaged, and makes a few reads of other shards fail.
+// ShardCensus::check_verdicts checks that no intact shard is declared lost. Owned by the run.
 
 #include <cstdint>
 #include <string>
@@ -25,16 +24,15 @@ class ScrubTrial final : public WorkloadRun {
         violations_(run.violations) {}
 
   void verify() override;
-  // True when all spoiled shards are found, or gone; or when the time is over, which is a
-  // violation.
+  // True when all corrupt shards are found or deleted, or after the deadline, which is a violation.
   bool verified() override;
   void count(Tally& tally) const override;
 
  private:
   // Flips a bit in each of a few shard files that the metadata call durable on this host. A few
-  // others give passing read errors.
+  // others give transient read errors.
   void spoil(Host& host);
-  // Notes what is spoiled now on servers that run, and how long their scrub may take for it.
+  // Records the corrupt shards on running servers, and the deadline for the scrub to find them.
   void begin(uint64_t scrub_bytes_per_second);
   std::vector<std::string> paths_of(const HeldShard& shard) const;
   void make_reads_fail(Host& host, std::vector<HeldShard> shards);

@@ -68,7 +68,7 @@ class ClusterWatch final : public WorkloadRun {
   }
 
  private:
-  // As far as some replica has got, whatever goes on.
+  // Periodically checks the invariants of the newest state that any replica has applied.
   void look_at_invariants() {
     census_.look(cluster_.now());
     cluster_.world().after(kLookAtInvariants, [this] { look_at_invariants(); });

@@ -1,5 +1,5 @@
 #pragma once
-// SlowWatch: the oracle of slow servers (kSlowServers). No chunk server is called slow unless a
+// SlowWatch: the oracle of slow servers (kSlowServers). No chunk server is marked slow unless a
 // fault has singled it out, and none stays slow once the faults have ended. Owned by the run; the
 // cluster outlives it.
 
@@ -17,21 +17,21 @@ namespace dogfs::sim {
 
 class SlowWatch final : public WorkloadRun {
  public:
-  // The longest that a sound server waits for its release, and time for an election.
+  // The longest that a healthy server stays marked as slow, plus time for an election.
   static constexpr Duration kReleasedWithin = placement::Outliers::kSoundAfterMax + 20s;
 
   explicit SlowWatch(const RunContext& run);
 
   void verify() override { deadline_ = cluster_.now() + kReleasedWithin; }
   bool verified() override;
-  // Judges each mark in the log.
+  // Checks each log entry that marks a server as slow.
   void judge(const RunEvidence& evidence) override;
   void count(Tally& tally) const override;
 
  private:
-  // The fault has taken hold of the host.
+  // Records that `fault` has hit `host`.
   void struck(const Fault& fault, const Host& host, Instant now);
-  // The first live chunk server without a lasting fault that is marked slow; empty: none.
+  // Returns the first live chunk server that is marked slow without a permanent fault, or "".
   std::string still_slow(const placement::ClusterMap& map) const;
   const Host* host_of(const placement::Node& node) const;
   bool may_be_slow(const Host& host, Instant when) const;
@@ -39,7 +39,7 @@ class SlowWatch final : public WorkloadRun {
   const RunContext& run_;
   const Cluster& cluster_;
   Instant deadline_;
-  // When each of these happened first.
+  // When a fault first hit each single host, and when one first slowed the links of all hosts.
   std::map<std::string, Instant> singled_out_;  // by the name of the host
   std::optional<Instant> all_clogged_;
   Tally counts_;

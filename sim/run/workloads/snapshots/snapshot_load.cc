@@ -28,7 +28,7 @@ namespace {
 
 constexpr size_t kTreeSnapshotsKept = 3;
 constexpr std::string_view kTreeSnapshotStem = "drawn";
-// Longer than a turn of the loops that prune and free.
+// Longer than one iteration of the leader's loops that prune rows and free blocks.
 constexpr Duration kSnapshotHoldUp = 1300ms;
 
 struct ExportWithSnapshot final : nodes::RowSink {
@@ -100,7 +100,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // --- Changes of its own tree ---
+  // --- Changes of the operator's own tree ---
 
   std::string any_directory() {
     static constexpr const char* kDirectories[] = {"", "/in", "/in", "/in/sub", "/out", "/out/sub"};
@@ -151,7 +151,7 @@ class SnapshotLoad final : public WorkloadRun {
     if (!stopping_) (void)co_await change(desk);
   }
 
-  // Unlike a rename, these writes hold no lock that would make the cut start again.
+  // Unlike a rename, these writes hold no lock that would make the snapshot start again.
   Task<> keep_writing(Desk desk) {
     for (int i = 0; i < 24 && taking_; ++i) {
       const metadata::PutInline write{.path = fmt::format("{}/in/w{}", top_, i % 3)};
@@ -165,7 +165,7 @@ class SnapshotLoad final : public WorkloadRun {
                                                {.attributes = {.labels = {fill}}, .limit = 5s});
   }
 
-  // The late log is opened while the leader awaits the first log's seal, and is open at the cut.
+  // The late log opens while the leader awaits the first log's seal, and is open in the snapshot.
   Task<> keep_appending(Desk desk, nodes::Appender& file) {
     co_await desk.env.sleep(30ms);
     const auto late = co_await open_log(desk, top_ + "/late-log");
@@ -239,7 +239,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return co_await desk.client.close_appends(file->file());
   }
 
-  // The export has a snapshot that alone has a block, and that is deleted next.
+  // Exports a snapshot that holds the only reference to a block, and that is deleted next.
   Step export_all(Desk desk) {
     const std::string path = new_name();
     CO_TRY_VOID(co_await put(desk, path, false));
@@ -252,7 +252,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // The block's group decides the cut, and only the file's group will have its old row.
+  // The block's group decides the truncation, and only the file's group will have its old row.
   Step cut_moved_file(Desk desk) {
     const std::string first = new_name(), second = new_name();
     CO_TRY_VOID(co_await put(desk, first, false));
@@ -265,7 +265,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // The file is stronger than its directory, so a conversion weakens the block of the snapshot.
+  // The file has more redundancy than its directory, so a conversion weakens the snapshot's block.
   Step weaken_file(Desk desk) {
     const auto usual = *placement::Policy::parse(run_.scenario.cluster.policy);
     const auto strong = *placement::Policy::parse(
@@ -330,7 +330,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // --- The end ---
+  // --- The final checks ---
 
   Step read_all(Desk desk) {
     for (const KeptSnapshot& kept : kept_)
@@ -339,7 +339,7 @@ class SnapshotLoad final : public WorkloadRun {
     co_return Result<void>();
   }
 
-  // Also those that other workloads have left.
+  // Deletes all snapshots, including those that other workloads have left.
   static Step delete_all(Desk desk) {
     CO_TRY(all, co_await nodes::list_tree_snapshots(desk.client));
     for (const metadata::TreeSnapshot& snapshot : all)
@@ -368,7 +368,7 @@ class SnapshotLoad final : public WorkloadRun {
   std::string token_ = top_ + "/n0";
   std::vector<KeptSnapshot> kept_;
   uint64_t names_ = 0;
-  uint32_t unsealed_files_ = 0;  // of the last snapshot
+  uint32_t unsealed_files_ = 0;  // in the last snapshot
   Tally tally_;
   bool taking_ = false;
   bool healed_ = false;

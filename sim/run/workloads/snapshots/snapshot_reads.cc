@@ -35,7 +35,7 @@ void add_tree_of_moment(const metadata::StateMachine& then, const std::string& p
   }
 }
 
-// Leaves what a snapshot promises. `of_moment`: it also takes the open append block away.
+// Strips all that a snapshot does not guarantee. With `of_moment`, also the open append block.
 struct SnapshotPromise {
   bool of_moment;
 
@@ -66,7 +66,7 @@ struct SnapshotPromise {
   void operator()(auto&) const {}
 };
 
-// A conversion lowers the storage policies in a snapshot. The SnapshotWatch judges them.
+// A conversion lowers the storage policies in a snapshot. The SnapshotWatch checks them.
 void take_lowered_policies(const metadata::Answer& found, metadata::Answer& expected) {
   const auto take = [](const metadata::Attributes& now, metadata::Attributes& then) {
     if (now.kind == metadata::EntryKind::kFile && now.policy.is_weaker_than(then.policy))

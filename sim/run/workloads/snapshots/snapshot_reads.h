@@ -1,7 +1,7 @@
 #pragma once
 // Reads of a tree snapshot by a client, each compared with the state of the snapshot's moment
-// (sim/check/snapshots/snapshot_watch.h). An error ends a read without a verdict, unless it denies
-// that something was there.
+// (sim/check/snapshots/snapshot_watch.h). An error ends a read unchecked, unless it wrongly reports
+// an entry as missing.
 
 #include <memory>
 #include <string>
@@ -13,7 +13,7 @@
 
 namespace dogfs::sim {
 
-// All bytes of a file with this extended attribute are its first character.
+// Every byte of a file with this extended attribute equals the attribute's first character.
 inline constexpr std::string_view kFillLabel = "fill";
 
 struct KeptSnapshot {
@@ -22,7 +22,7 @@ struct KeptSnapshot {
   std::shared_ptr<const metadata::StateMachine> then;
 };
 
-// Of an entry that is drawn: its attributes; its blocks and bytes, or its names and keys.
+// Checks a random entry: its attributes, and its blocks and bytes or its names and keys.
 Task<Result<void>> read_in_snapshot(Desk desk, KeptSnapshot kept, Violations& violations);
 // Does nothing unless both snapshots have a directory in common.
 Task<Result<void>> judge_snapshot_diff(Desk desk, KeptSnapshot from, KeptSnapshot to,

@@ -12,7 +12,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The leader of a run looks at all blocks every five seconds, whether or not anything has changed.
+// The leader of a run scans all blocks every five seconds, whether or not anything has changed.
 constexpr Duration kSurveyedWithin = 12s;
 
 bool bears_on_shards(const nodes::Finding& finding) {
@@ -77,9 +77,9 @@ Task<bool> StatusWatch::says_whole(Desk desk) {
   co_return true;
 }
 
-// A new block is looked at with the next survey, so only older ones are judged.
+// The leader sees a new block only in its next scan, so only older blocks are checked.
 void StatusWatch::judge_spread(const nodes::Health& health) {
-  const Instant now = cluster_.chunk().front()->world().now();  // each process has another clock
+  const Instant now = cluster_.chunk().front()->world().now();  // the processes' own clocks differ
   if (now - earlier_at_ < kSurveyedWithin) return;
   const Holdings earlier = std::exchange(earlier_, holdings());
   earlier_at_ = now;

@@ -1,5 +1,5 @@
 #pragma once
-// StatusWatch: asks the status and ok-to-stop as the command line does, and holds each answer
+// StatusWatch: asks the status and ok-to-stop as the command line does, and checks each answer
 // against the disks (sim/check/storage/holdings.h). Owned by a run or a drill; its coroutines run
 // in a client that no fault touches.
 
@@ -28,11 +28,11 @@ class StatusWatch {
   StatusWatch(const StatusWatch&) = delete;
   StatusWatch& operator=(const StatusWatch&) = delete;
 
-  // Whether the status finds nothing missing. Findings that do not bear on that, such as a clock
-  // that is off, are passed over: so more answers are judged than "healthy" alone.
+  // Whether the status reports no missing data. Unrelated findings, such as a wrong clock, are
+  // ignored, so that more reports than "healthy" ones get checked.
   Task<bool> says_whole(Desk desk);
   Task<bool> may_stop(Desk desk, std::vector<std::string> servers);
-  // Both, in turn, for ever.
+  // Calls says_whole() and may_stop() in turn, forever.
   Task<> keep_asking(Desk desk, Duration pause);
 
   Holdings holdings() const;
@@ -52,7 +52,7 @@ class StatusWatch {
   std::vector<std::unique_ptr<DurableDisk>> owned_disks_;
   std::vector<const DurableDisk*> disks_;
   std::set<NodeId> away_;
-  Holdings earlier_;  // at `earlier_at_`
+  Holdings earlier_;  // the stored shards at the time `earlier_at_`
   Instant earlier_at_;
   std::string last_said_;
   Tally counts_;

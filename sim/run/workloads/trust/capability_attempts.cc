@@ -19,7 +19,7 @@ constexpr const char* kTrickPolicy =
     R"(["arn:aws:s3:::opened-capabilities","arn:aws:s3:::opened-capabilities/*"]}]})";
 constexpr Duration kExpiryWaitMax = 15s;
 
-// A server that does not require proofs yet would do as it is asked.
+// Skips a server that does not require credentials yet, since it would serve the request.
 Task<> judge_misuse(Intruder& intruder, Misuse misuse, uint64_t since, Task<Result<void>> request) {
   if (!misuse.server.empty()) {
     const Host* server = intruder.scene().cluster.find(misuse.server);
@@ -135,7 +135,7 @@ Task<Result<void>> use_after_expiry(Intruder& intruder, Stage& stage) {
   co_return Result<void>();
 }
 
-// Once in a run, since it waits for seconds.
+// Runs only once per run, since it waits for seconds.
 Task<> outlast_capabilities(Intruder& intruder) {
   const auto stage = co_await set_stage(intruder);
   if (!stage || !intruder.scene().done.insert("outlast capabilities").second) co_return;

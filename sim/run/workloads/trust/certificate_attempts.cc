@@ -1,4 +1,4 @@
-// Callers with no key, with a false certificate, or with a true certificate of the wrong role.
+// Callers with no key, with a forged certificate, or with a genuine certificate of the wrong role.
 
 #include <algorithm>
 #include <tuple>
@@ -19,7 +19,7 @@ Task<> call_as(Intruder& intruder, Trial trial, std::shared_ptr<trust::Trust> id
                         intruder.any_server(call.server), call.method);
 }
 
-// Claims to be the server that `loot` is of, and asks for what that server may.
+// Impersonates the server whose credentials are `loot`, and makes a call that it may make.
 Task<> claim(Intruder& intruder, Trial trial, const SecurityOperator::Loot* loot, crypto::Key seed,
              std::vector<std::string> chain) {
   return call_as(intruder, std::move(trial), intruder.showing(seed, std::move(chain)),
@@ -30,7 +30,7 @@ const SecurityOperator::Loot* steal_any(Intruder& intruder) {
   return intruder.steal(intruder.random().chance(1, 2) ? Role::kChunk : Role::kMetadata);
 }
 
-// A certificate of `seed` in the name of the server, with the chain of its issuer behind it.
+// A certificate of `seed` in the name of the server, with the chain of its issuer after it.
 std::vector<std::string> certified_by(Intruder& intruder, const crypto::Key& issuer,
                                       std::vector<std::string> chain,
                                       const SecurityOperator::Loot& loot, const crypto::Key& seed) {
@@ -62,14 +62,15 @@ Task<> other_cluster(Intruder& intruder) {
   const crypto::Key seed = intruder.env().secret_key();
   std::vector<std::string> chain{
       trust::certify_authority(authority, crypto::public_key(authority))};
-  // The certificates of the true authority are public, and prove nothing about a chain before them.
+  // The certificates of the genuine authority are public, and prove nothing about a chain before
+  // them.
   if (intruder.random().chance(1, 2))
     chain.insert(chain.end(), loot->credentials.chain.begin() + 1, loot->credentials.chain.end());
   co_await claim(intruder, {.kind = "other_cluster"}, loot, seed,
                  certified_by(intruder, authority, std::move(chain), *loot, seed));
 }
 
-// A true certificate in which the key is overwritten: only the signature is wrong.
+// A genuine certificate in which the key is overwritten: only the signature is wrong.
 Task<> altered_certificate(Intruder& intruder) {
   const auto* loot = steal_any(intruder);
   if (loot == nullptr) co_return;
@@ -81,7 +82,7 @@ Task<> altered_certificate(Intruder& intruder) {
   co_await claim(intruder, {.kind = "altered_certificate"}, loot, seed, std::move(chain));
 }
 
-// The true signature under a certificate with another role, node or name.
+// Reuses a genuine signature on a certificate with another role, node or name.
 Task<> forged_certificate_field(Intruder& intruder) {
   constexpr size_t kCertificateSignatureBytes = 64;
   const auto* loot = steal_any(intruder);
@@ -91,7 +92,7 @@ Task<> forged_certificate_field(Intruder& intruder) {
       trust::verify_chain(loot->credentials.chain, security.state().fingerprints());
   if (!genuine || !security.foundations().contains(genuine->issuer)) co_return;
   const crypto::Key issuer = security.foundations().at(genuine->issuer).seed;
-  // With a new key, because a key that the cluster has pinned needs no certificate.
+  // Uses a new key, because a key that the cluster has pinned needs no certificate.
   const crypto::Key seed = intruder.env().secret_key();
   trust::Principal claimed = genuine->server;
   claimed.key = crypto::public_key(seed);
@@ -136,7 +137,7 @@ Task<> retired_authority(Intruder& intruder) {
                  seed, certified_by(intruder, leaked.seed, leaked.chain, *loot, seed));
 }
 
-// Revoked, or replaced by a renewal.
+// Calls with a server key that was revoked, or replaced by a renewal.
 Task<> ended_key(Intruder& intruder) {
   std::vector<const SecurityOperator::Loot*> ended;
   for (const auto& [key, loot] : intruder.scene().security.loot())
@@ -176,8 +177,8 @@ Task<> gateway_beyond_its_role(Intruder& intruder) {
                  draw_forbidden(intruder.random(), Role::kGateway));
 }
 
-// A user is a stranger to a server that is behind, and strangers may ask whether their key is a
-// root key. So this call is served only if a leader tells the keys.
+// A user is unknown to a lagging server, and unknown callers may ask whether their key is a root
+// key. So this call is served only if a leader tells the keys.
 Task<Result<void>> ask_for_root_keys(Intruder& intruder, rpc::Client& rpc) {
   CO_TRY(body, co_await intruder.ask_leader(rpc, rpc::Method::kChangeRootKey, Buffer()));
   proto::RootKeyReply reply;

@@ -20,7 +20,7 @@ void draw_security(Random random, Scenario& scenario) {
   scenario.guarding.intrude_every = milliseconds(200, 800);
   if (random.chance(4, 5)) scenario.guarding.change_every = milliseconds(1500, 6000);
   scenario.cluster.users = !moved && random.chance(2, 3);
-  // S3 signs with the time, so the clocks of its clients stay.
+  // S3 signatures include the time, so runs with S3 clients get no clock jumps.
   if (scenario.objects.clients > 0) return;
   for (const char* victim : {"chunk:any", "chunk:any", "client:any"})
     scenario.faults.push_back({.at = milliseconds(3000, 30'000),

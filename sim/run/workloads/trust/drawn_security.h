@@ -7,7 +7,7 @@
 
 namespace dogfs::sim {
 
-// Makes a third of the scenarios secure. The rest of the scenario is drawn before.
+// Makes a third of the scenarios secure. The rest of the scenario must be generated first.
 void draw_security(Random random, Scenario& scenario);
 
 }  // namespace dogfs::sim

@@ -7,7 +7,7 @@ namespace {
 
 struct CallRight {
   ForbiddenCall call;
-  trust::Roles callers;  // beside admins
+  trust::Roles callers;  // the roles that may call, besides admins
 };
 
 const std::vector<CallRight>& call_rights() {

@@ -13,7 +13,7 @@ struct ForbiddenCall {
 };
 // `caller` is kNobody, kStranger, kUser, kChunk, kMetadata or kGateway.
 ForbiddenCall draw_forbidden(Random& random, trust::Role caller);
-// A call that a true server of this role may make, and a stranger may not.
+// A call that a genuine server of this role may make, and an unknown peer may not.
 ForbiddenCall draw_privilege(Random& random, trust::Role server);
 
 }  // namespace dogfs::sim

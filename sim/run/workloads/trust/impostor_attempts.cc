@@ -1,4 +1,4 @@
-// Holders of a true key who speak in another server's name, and false metadata servers.
+// Holders of a genuine key who impersonate another server, and fake metadata servers.
 
 #include "core/crypto/signing.h"
 #include "core/proto/admin_messages.h"
@@ -11,10 +11,10 @@
 namespace dogfs::sim {
 namespace {
 
-// No run holds so many elections. A server that believes the message takes this term.
+// A term that no run reaches by elections. A server that accepts the forged message adopts it.
 constexpr uint64_t kForgedTerm = 1'000'000;
 
-// A copy that lasts for the attempt: the joined state of several groups is made anew.
+// Returns a copy that lasts for the attempt, since the groups' merged state gets rebuilt.
 const placement::Node* node_named(Intruder& intruder, const std::string& name) {
   const placement::Node* node = intruder.scene().metadata().cluster_map().find(name);
   return node == nullptr ? nullptr : &intruder.keep<placement::Node>(*node);
@@ -146,7 +146,7 @@ Task<> open_server_poses(Intruder& intruder) {
   return pose(intruder, "open_server_poses", nullptr, Keyring::root());
 }
 
-// It knows the victim's public key, and shows the true endorsement or one of its own making.
+// The impostor knows the victim's public key, and shows a genuine or a self-made endorsement.
 Task<> other_cluster_poses(Intruder& intruder) {
   const crypto::Key authority = intruder.env().secret_key();
   const crypto::Key key = crypto::public_key(authority);

@@ -117,7 +117,7 @@ Task<Result<Buffer>> Intruder::ask_leader(rpc::Client& rpc, rpc::Method method, 
   co_return answer.body;
 }
 
-// A server that does not require proofs yet would do as it is asked.
+// Skips a server that does not require credentials yet, since it would serve the request.
 Task<> Intruder::probe(Trial trial, rpc::Client& rpc, Host& server, rpc::Method method) {
   if (!trial.entitled && !knows(server, trial.since)) co_return;
   trial.act = rpc::method_name(method);

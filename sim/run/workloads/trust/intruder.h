@@ -1,10 +1,10 @@
 #pragma once
-// Intruder: a process that tries what it may not, and writes each request into the history of trust
-// (sim/check/trust/trials.h). It makes one attempt after the other, once proofs are required. An
-// attempt is a script; the identities and connections that it makes end with it.
+// Intruder: a process that sends forbidden requests, and writes each request into the TrustHistory
+// (sim/check/trust/trials.h). It makes one attempt after the other, once credentials are required.
+// An attempt is a script; the identities and connections that it makes end with it.
 //
-// The process itself has the root key, so an attempt can prepare its scene as an admin. Faults may
-// fail any step; the attempt then simply ends. Whatever would burden the cluster, it cleans up.
+// The process itself has the root key, so an attempt can do its setup as an admin. Faults may fail
+// any step; the attempt then simply ends. It cleans up anything that would burden the cluster.
 
 #include <memory>
 #include <string>
@@ -24,58 +24,58 @@ struct Attempt {
   Task<> (*make)(Intruder& intruder);
   uint32_t weight = 1;
 };
-// Each in a file of its name.
+// Each list of attempts is defined in the source file of the same name.
 std::vector<Attempt> certificate_attempts();
 std::vector<Attempt> impostor_attempts();
 std::vector<Attempt> token_attempts();
 std::vector<Attempt> user_attempts();
 std::vector<Attempt> relay_attempts();
 std::vector<Attempt> capability_attempts();
-// All of those.
+// Returns the attempts of all the lists above.
 std::vector<Attempt> intrusions();
-// They wait for clocks, so they get a process of their own.
+// Revocation attempts wait for time to pass, so they run in a separate process.
 std::vector<Attempt> revocation_attempts();
 
-// What the intruders of a run know.
+// The state that all intruders of a run share.
 struct Scene {
   World& world;
   Cluster& cluster;
   const SecurityOperator& security;
-  std::function<const metadata::StateMachine&()> metadata;  // as far as they are committed
+  std::function<const metadata::StateMachine&()> metadata;  // returns the committed metadata
   std::vector<SecurityOperator::Loot>
-      decoys{};                  // that were revoked or removed, the last at the end
-  std::set<std::string> done{};  // what attempts do once in a run
+      decoys{};                  // revoked or removed server credentials, oldest first
+  std::set<std::string> done{};  // the once-per-run steps that have been performed
 };
 
 class Intruder {
  public:
   static constexpr Duration kCallLimit = 2s;
-  static constexpr Duration kPause = 300ms;  // before a step is repeated
+  static constexpr Duration kPause = 300ms;  // the wait before a step is retried
 
   Intruder(Env& env, const Host& host, Scene& scene);
-  // Until `*stop`, with pauses up to twice as long.
+  // Makes attempts, with pauses of up to twice `pause`, until `*stop` is set.
   Task<> run(std::vector<Attempt> attempts, Duration pause, const bool* stop);
 
   Env& env() { return env_; }
   const Host& host() const { return host_; }
   Random& random() { return env_.random(); }
   Scene& scene() { return scene_; }
-  // With the root key.
+  // These clients use the root key.
   nodes::Client& root() { return root_; }
   nodes::SecurityAdmin& security() { return security_; }
   nodes::GroupAdmin& group() { return group_; }
 
-  // --- Identities. Null: no key and no TLS. ---
+  // These act under another identity. A null `trust` means no key and no TLS.
   Env& env_as(std::shared_ptr<trust::Trust> trust);
   rpc::Client& rpc_as(std::shared_ptr<trust::Trust> trust, rpc::Identity identity = {});
   nodes::Client& client_as(std::shared_ptr<trust::Trust> trust);
   // Creates the user, once in a run, with this access policy (JSON; empty: none).
   Task<Result<std::shared_ptr<trust::Trust>>> user(std::string name, std::string policy);
-  // Shows this key and chain, and believes the cluster's servers.
+  // Returns an identity that presents this key and chain, and trusts the cluster's servers.
   std::shared_ptr<trust::Trust> showing(const crypto::Key& seed, std::vector<std::string> chain);
   // Credentials of a server that are valid as far as is known; null if there are none.
   const SecurityOperator::Loot* steal(trust::Role role);
-  // Lives, or runs, until the attempt ends.
+  // Objects from keep() and tasks from spawn() live until the current attempt ends.
   template <class T, class... Args>
   T& keep(Args&&... args) {
     auto made = std::make_shared<T>(std::forward<Args>(args)...);
@@ -84,11 +84,10 @@ class Intruder {
   }
   void spawn(Task<> task) { children_->spawn(std::move(task)); }
 
-  // --- Requests ---
   Host& any_server(trust::Role role);
-  // Whether the server was reported to hold that version, and to require proofs.
+  // Whether the server was reported to hold that trust state version, and to require credentials.
   bool knows(const Host& server, uint64_t version = 0) const;
-  // The body of the leader's answer.
+  // Sends a raw request to the metadata leader, and returns the body of its reply.
   Task<Result<Buffer>> ask_leader(rpc::Client& rpc, rpc::Method method, Buffer message);
   // Calls with an empty message. Any answer of the handler, also an error, counts as served.
   Task<> probe(Trial trial, rpc::Client& rpc, Host& server, rpc::Method method);
@@ -114,11 +113,11 @@ class Intruder {
   nodes::GroupAdmin group_;
   struct Kept : std::vector<std::shared_ptr<void>> {
     ~Kept() { release(); }
-    void release() {  // the last first
+    void release() {  // destroys in reverse order of creation
       while (!empty()) pop_back();
     }
   } kept_;
-  Nursery* children_ = nullptr;  // of the attempt under way
+  Nursery* children_ = nullptr;  // owns the tasks of the current attempt
 };
 
 }  // namespace dogfs::sim

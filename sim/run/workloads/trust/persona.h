@@ -12,7 +12,7 @@ namespace dogfs::sim {
 
 class Persona final : private Secrets {
  public:
-  // Without `trust` it has no key and speaks no TLS.
+  // With a null `trust`, the identity has no key and does not use TLS.
   Persona(Env& process, std::shared_ptr<trust::Trust> trust)
       : process_(process),
         env_({.operations = process.operations(),

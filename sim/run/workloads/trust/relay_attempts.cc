@@ -26,7 +26,7 @@ Task<Result<void>> send_by_relay(rpc::Client& rpc, Address relay, rpc::RelayOrde
   co_return reached_handler(reply);
 }
 
-// The target decides, whichever server relays.
+// The target server authorizes the request, whichever server relays it.
 Task<> probe_by_relay(Intruder& intruder, Trial trial, std::shared_ptr<trust::Trust> caller,
                       rpc::Method method) {
   const Cluster& cluster = intruder.scene().cluster;

@@ -1,5 +1,6 @@
-// Rights that end just after they were used, while the leader remembers its verdicts. A reader has
-// each right in another way. An attempt uses a right, revokes it, tries it, and gives it back.
+// Rights that end just after they were used, while the leader caches its authorization decisions. A
+// reader gets each right by a different mechanism. An attempt uses a right, revokes it, tries it,
+// and gives it back.
 
 #include <algorithm>
 #include <optional>
@@ -22,7 +23,7 @@ namespace {
 constexpr int64_t kRightLastsSeconds = 2;
 constexpr int kUsesUntilExpiryMax = 10;
 
-// The reader, its group, its policy and its bucket have the same name. Each right is that to a
+// The reader, its group, its policy and its bucket have the same name. Each right gives access to a
 // folder of the bucket.
 class RevocableRights {
  public:
@@ -64,7 +65,7 @@ class RevocableRights {
         {"a key's expiry", "policy", &Self::set_key_end}};
     const Way way = ways[intruder_.random().below(std::size(ways))];
     if (way.set != &Self::set_tag) co_return co_await revoke(way);
-    // A condition on tags makes each get look its file up first, so it does not stay.
+    // A condition on tags makes each get look its file up first, so it is only temporary.
     const std::string tagged = condition("StringEquals", "s3:ExistingObjectTag/shown", "yes");
     CO_TRY_VOID(co_await users_.add_policy(name_, own_policy("tag", tagged), true));
     CO_TRY_VOID(co_await revoke(way));
@@ -223,7 +224,7 @@ class RevocableRights {
   const std::string name_;
   nodes::Users users_;
   nodes::Client& reader_;
-  std::optional<int64_t> end_;  // of a right that expires, in seconds since 1970
+  std::optional<int64_t> end_;  // when an expiring right ends, in seconds since 1970
 };
 
 // A change that has failed may still take effect, so the next attempt takes a new reader.

@@ -50,7 +50,7 @@ struct RootKeyLoad::Round {
   Env& env;
   Holder first;
   Holder next;
-  Holder gateway;                      // with the next key
+  Holder gateway;                      // a gateway that uses the next root key
   std::vector<nodes::AccessKey> made;  // acknowledged keys of users
   int makers = 0;
   bool played = false;
@@ -87,7 +87,7 @@ Task<> RootKeyLoad::main(Env& env) {
   running_ = false;
 }
 
-// Some attempts are cut off at a random moment. False: the run ends.
+// Retries `step`, and interrupts some attempts at random. Returns false if the run is ending.
 Task<bool> RootKeyLoad::insist(Env& env, std::string what,
                                std::function<Task<Result<void>>()> step) {
   for (; !stopping_; co_await env.sleep(kRepeatStepAfter)) {
@@ -139,7 +139,7 @@ Task<> RootKeyLoad::play(Nursery& children, Round& round) {
   co_await check_retired(round);
 }
 
-// Half of the makers are admins who know only the public half of the root key.
+// Half of the key creators are admins who know only the public half of the root key.
 Task<> RootKeyLoad::make_keys(Round& round, Holder& maker) {
   Random& random = round.env.random();
   const nodes::AccessKey root = random.chance(1, 2) ? maker.key : nodes::AccessKey();
@@ -167,7 +167,7 @@ Task<> RootKeyLoad::check_counts(Round& round, Holder& holder) {
     find(Oracle::kLockout, "a gateway with a valid key ends: " + checked.error().message);
 }
 
-// The thief has a copy of the metadata, and connections that were made while the key counted.
+// The thief has a copy of the metadata, and connections that were made while the key was valid.
 Task<> RootKeyLoad::check_retired(Round& round) {
   const nodes::AccessKey& retired = round.next.key;
   nodes::Users thief(round.first.env(), round.first.client, retired.secret, retired.id);

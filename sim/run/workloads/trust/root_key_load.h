@@ -1,7 +1,7 @@
 #pragma once
 // RootKeyLoad: an operator who replaces the root key again and again, in an open or a secure
-// cluster, while keys of users are being made. It judges that every root key which counts reads
-// every acknowledged secret, and that a retired key opens nothing. Owned by the TrustLoad.
+// cluster, while keys of users are being made. It checks that every valid root key reads every
+// acknowledged secret, and that a retired key opens nothing. Owned by the TrustLoad.
 //
 // The other processes of a run hold the first root key. So each round goes to a new key and back to
 // the first key, and retires the new key.
@@ -18,11 +18,11 @@ namespace dogfs::sim {
 
 class RootKeyLoad {
  public:
-  // A round begins about so often, once start() was called.
+  // After start(), a round of key replacement begins about once per `every`.
   RootKeyLoad(World& world, Cluster& cluster, Duration every, uint32_t key_makers);
 
   void start();
-  // It ends after the round that it is in.
+  // Makes the operator stop after its current round.
   void stop() { stopping_ = true; }
   bool ended() const { return !running_; }
   void judge(Violations& violations) const;

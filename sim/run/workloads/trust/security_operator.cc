@@ -94,7 +94,7 @@ void SecurityOperator::take(nodes::SecurityReport report) {
   history.confirmations.confirm("", version, world_.now());
   for (const nodes::SecurityReport::Server& server : report_.servers) {
     Host* host = cluster_.find(server.name);
-    // The leader may still speak of a disk that was lost a moment ago.
+    // The leader may still report the state of a disk that was lost a moment ago.
     if (!server.current || host == nullptr || certified_trust(*host) == nullptr) continue;
     history.confirmations.confirm(server.name, version, world_.now());
     const bool done = server.certified && !server.renewing && history.required_since > 0;
@@ -128,7 +128,7 @@ void SecurityOperator::take_loot() {
 Task<> SecurityOperator::hand_out_tokens(Env& env, nodes::SecurityAdmin& admin) {
   for (;; co_await env.sleep(kLookAtServers))
     for (auto& [name, server] : keyring_.servers()) {
-      // Without its disk it spends its token on a key that the disk does not have.
+      // A server whose disk is unmounted spends its token on a key that the disk does not have.
       if (server.unmounted)
         for (const auto& [key, loot] : loot_)
           if (loot.server == name) given_up_keys_.erase(key);
@@ -165,7 +165,7 @@ bool SecurityOperator::lost_its_first_key(const Keyring::Server& server) const {
   if (!server.remounted || server.unmounted || server.token || !host.up()) return false;
   trust::Trust* held = host.process()->env().trust();
   if (held == nullptr || certified_trust(host) != nullptr) return false;
-  // The loot lacks a key whose certificate never arrived, or was held only between two reports.
+  // `loot_` lacks a key whose certificate never arrived, or was held only between two reports.
   const auto is_its_other_key = [&](const auto& row) {
     return row.second.name == host.name() && row.first != held->identity()->proof.key;
   };
@@ -215,7 +215,7 @@ Task<> SecurityOperator::make_changes(Env& env, nodes::SecurityAdmin& admin) {
   }
 }
 
-// Again and again, because a new leader may lack the cluster's secret.
+// Repeats the installation, because a new leader may lack the cluster's secret.
 Task<> SecurityOperator::install(Env& env, nodes::SecurityAdmin& stranger) {
   for (; !all_are_certified(); co_await env.sleep(1s)) {
     const auto installed = co_await stranger.install(keyring_.foundation());
@@ -223,7 +223,7 @@ Task<> SecurityOperator::install(Env& env, nodes::SecurityAdmin& stranger) {
   }
 }
 
-// By force, because the plan names the clients that were seen without a key before the move.
+// Forces the change, because the plan objects to clients that were earlier seen without a key.
 Task<> SecurityOperator::require(Env& env, nodes::SecurityAdmin& admin) {
   for (; state().mode != trust::Mode::kRequire; co_await env.sleep(kReportEvery)) {
     const auto set = co_await admin.set_mode(trust::Mode::kRequire, {.force = true});
@@ -242,7 +242,7 @@ bool SecurityOperator::all_are_certified() const {
          });
 }
 
-// A metadata server that was given up stays away when it ends.
+// A metadata server whose data counts as lost is not restarted when it exits.
 bool SecurityOperator::is_awaited(const Keyring::Server& server) const {
   return !cluster_.is_excused(*server.host) &&
          !(server.role == trust::Role::kMetadata && cluster_.is_given_up(*server.host));
@@ -267,7 +267,7 @@ Task<> SecurityOperator::change_something(Env& env, nodes::SecurityAdmin& admin)
   }
 }
 
-// Their tokens may end, and a chunk server whose token is refused stops.
+// The tokens of joining servers may become invalid, and a refused chunk server exits.
 void SecurityOperator::expose_joining() {
   for (auto& [name, server] : keyring_.servers())
     server.exposed |=

@@ -1,7 +1,7 @@
 #pragma once
 // SecurityOperator: the person who looks after a secure cluster. The operator hands out join
 // tokens, moves an open cluster to `require`, renews certificates, replaces and retires the
-// authority, and revokes chunk servers. The leader's reports go into the history of trust.
+// certificate authority, and revokes chunk servers. The leader's reports go into the TrustHistory.
 //
 // Owned by a run or a drill; it works on a host of its own that no fault touches. In an open
 // cluster it does nothing.
@@ -18,23 +18,23 @@ namespace dogfs::sim {
 
 class SecurityOperator {
  public:
-  // What a server held at some time, for thieves.
+  // Credentials that a server once held, kept so that intruders can use them as stolen.
   struct Loot {
     std::string server;
     trust::Role role = trust::Role::kChunk;
     trust::ServerCredentials credentials;
-    bool pinned = false;       // the state had its key
-    bool confirmed = false;    // as the key of a node
-    uint64_t ended_since = 0;  // the version in which its key was first seen to count no more
+    bool pinned = false;       // the trust state listed this key
+    bool confirmed = false;    // the key was confirmed as a node's key
+    uint64_t ended_since = 0;  // the first trust state version seen in which the key is invalid
   };
 
   SecurityOperator(World& world, Cluster& cluster);
 
-  // Hands out tokens from now on.
+  // Starts handing out join tokens.
   void start();
-  // Begins the move at its time, and makes changes about so often; 0: none.
+  // Starts moving to `require` at `move_at`, and changes trust about once per `every` (0: never).
   void begin_changes(Duration move_at, Duration every);
-  // The faults have ended: nothing new is begun, and excused servers are not waited for.
+  // Call when faults end. No new change starts, and permanently broken servers are not awaited.
   void heal() { healed_ = true; }
   // The servers that were not reported certified and current since the faults ended, and the mode
   // unless it is `require`; empty when all is well.
@@ -42,7 +42,7 @@ class SecurityOperator {
 
   const trust::State& state() const { return report_.state; }
   const std::map<crypto::Key, Loot>& loot() const { return loot_; }
-  // By the authority's key.
+  // The bootstrap secrets of each certificate authority, by its key.
   const std::map<crypto::Key, trust::Foundation>& foundations() const { return foundations_; }
   void count(Tally& tally) const;
 
@@ -77,8 +77,8 @@ class SecurityOperator {
   nodes::SecurityReport report_;
   std::set<std::string> settled_;
   std::map<crypto::Key, Loot> loot_;
-  std::set<crypto::Key> given_up_keys_;  // their servers were handed a new token
-  std::set<crypto::Key> spent_tokens_;   // by digest; their servers have a confirmed key
+  std::set<crypto::Key> given_up_keys_;  // keys whose servers were given a new join token
+  std::set<crypto::Key> spent_tokens_;   // digests of tokens whose servers have a confirmed key
   std::map<crypto::Key, trust::Foundation> foundations_;
   Tally counts_;
 };

@@ -1,5 +1,5 @@
-// Join tokens that must not work, and the life of a decoy: a chunk server without room that joins
-// with a true token, is revoked or removed, and goes on calling.
+// Join tokens that must not work, and the life of a decoy: a chunk server without free space that
+// joins with a genuine token, is revoked or removed, and goes on calling.
 
 #include <algorithm>
 
@@ -25,10 +25,10 @@ struct Decoy {
   crypto::Key seed;
   StoreId store;
   std::string name;
-  trust::Fingerprint authority{};  // that its token names
+  trust::Fingerprint authority{};  // the certificate authority that the decoy's token names
 };
 
-// Over a new connection.
+// Sends an enrolment request over a new connection.
 Task<Result<proto::EnrolReply>> enrol(Intruder& intruder, Decoy decoy, crypto::Key token,
                                       trust::Role role) {
   proto::EnrolRequest request;
@@ -114,7 +114,7 @@ Task<Result<T>> while_joining(Intruder& intruder, Decoy decoy, Task<Result<T>> r
     }
 }
 
-// Whether the key was known.
+// Revokes the decoy's key. Returns whether the cluster knew that key.
 Task<bool> revoke_decoy(Intruder& intruder, Decoy decoy) {
   const std::string key =
       trust::fingerprint_text(trust::fingerprint_of(crypto::public_key(decoy.seed)));
@@ -125,7 +125,7 @@ Task<bool> revoke_decoy(Intruder& intruder, Decoy decoy) {
   }
 }
 
-// Whether it registered for sure. It sends no heartbeat, so it can be removed some seconds later.
+// Returns whether the decoy surely registered. It sends no heartbeat, so it can soon be removed.
 Task<bool> register_and_remove(Intruder& intruder, rpc::Client& rpc, Decoy decoy) {
   const proto::RegisterRequest request{.kind = placement::NodeKind::kChunk,
                                        .name = decoy.name,

@@ -15,7 +15,7 @@
 namespace dogfs::sim {
 namespace {
 
-// One may wait for seconds in a long attempt.
+// There are two intruders, since one may wait for seconds in a long attempt.
 constexpr int kIntruders = 2;
 // A further intruder, the last, revokes rights.
 constexpr Duration kRevokeEvery = 1s;

@@ -1,6 +1,6 @@
 #pragma once
-// TrustLoad: what a secure run adds to an open run: the security operator, the intruders, and their
-// verdict. Owned by the run; in an open cluster it only replaces the root key.
+// TrustLoad: the additional workload of a secure run: the security operator, the intruders, and
+// their oracles. Owned by the run; in an open cluster it only replaces the root key.
 
 #include <functional>
 #include <memory>
@@ -34,10 +34,10 @@ class TrustLoad final : public WorkloadRun {
   // Changes of trust and intrusions begin.
   void faults_begin() override;
   void faults_end() override;
-  // Intruders end after the attempt that they are in.
+  // Makes each intruder stop after its current attempt.
   void stop() override;
   bool ended() const override;
-  // Somebody is still locked out.
+  // Returns a violation while a server is still locked out.
   std::optional<Violation> unsettled() const override;
 
   void judge(const RunEvidence& evidence) override;
@@ -53,7 +53,7 @@ class TrustLoad final : public WorkloadRun {
   const Guarding guarding_;
   std::unique_ptr<SecurityOperator> operator_;
   std::unique_ptr<Scene> scene_;
-  std::unique_ptr<RootKeyLoad> root_keys_;  // null: nothing is changed in this run
+  std::unique_ptr<RootKeyLoad> root_keys_;  // null if the run makes no security changes
   std::vector<Host*> intruders_;
   size_t running_ = 0;
   bool set_up_ = false;

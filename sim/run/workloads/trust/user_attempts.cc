@@ -25,7 +25,7 @@ constexpr std::string_view kWorkerPolicy = R"({{"Version": "2012-10-17", "Statem
 constexpr std::string_view kNoBucket = "/.users-decoy";
 
 struct Workplace {
-  std::string name;  // of the bucket, and of the worker
+  std::string name;  // names both the bucket and its user
   std::shared_ptr<trust::Trust> worker;
 
   std::string path(std::string_view key) const { return fmt::format("/{}/{}", name, key); }
@@ -85,7 +85,7 @@ Task<> must_not(Intruder& intruder, std::string kind, std::string act, Task<Resu
   (void)co_await intruder.judge(trial, std::move(request));
 }
 
-// In a folder that a policy opens, or in a bucket that the user creates and owns.
+// Does permitted work in a folder that a policy allows, or in a bucket that the user owns.
 Task<> user_at_work(Intruder& intruder) {
   const auto place = co_await workplace(intruder);
   if (!place) co_return;
@@ -132,7 +132,7 @@ Task<> user_without_right(Intruder& intruder) {
   if (found) co_await tries("get by handle", get_text(client, own, {{found->home, found->id}}));
 }
 
-// The connection was made while the key was good.
+// Reuses a connection that was opened while the user's key was still valid.
 Task<> ended_user(Intruder& intruder) {
   const auto place = co_await workplace(intruder);
   if (!place) co_return;
@@ -189,7 +189,7 @@ Task<> move_into_vault(nodes::Client& client, Workplace place) {
   (void)co_await client.rename(place.path("open/yard"), place.path("open/vault"));
 }
 
-// The removal is judged while the vault is missing, and applied behind the move that fills it.
+// The removal is authorized while the vault is missing, and applied after the move that fills it.
 Task<> overtaken_decision(Intruder& intruder) {
   const auto place = co_await workplace(intruder);
   if (!place) co_return;
@@ -203,7 +203,7 @@ Task<> overtaken_decision(Intruder& intruder) {
                     client.remove(place->path("open/vault"), true, true));
 }
 
-// The root group executes it, wherever its rows are. `seen` is an index of that group.
+// The root group executes the command, wherever its rows are. `seen` is an index of that group.
 Task<metadata::Response> send_command(Intruder& intruder, rpc::Client& rpc,
                                       metadata::Command command, LogIndex seen = {}) {
   if (intruder.scene().cluster.partitioned())

@@ -20,7 +20,7 @@ Task<Result<AppendOpened>> open_log(Stage& stage, Actor& actor) {
   co_return opened.value;
 }
 
-// The first record of this writer, stored.
+// Sends this writer's first record to the block's primary.
 Task<Result<proto::AppendRecordReply>> send_record(Actor& actor, AppendOpened opened,
                                                    uint64_t writer, size_t bytes) {
   const metadata::PlacedShard& primary = opened.block.shards.front();

@@ -1,5 +1,5 @@
-// True capabilities and tickets in which a single field is changed. The request agrees with the
-// changed field, so only the signature stands in its way.
+// Genuine capabilities and tickets in which a single field is changed. The request agrees with the
+// changed field, so only the signature can stop it.
 
 #include <map>
 
@@ -15,7 +15,7 @@ using capability::Capability;
 
 constexpr size_t kCapabilityTagBytes = 16;
 
-// A server that looks for the shard has believed the capability.
+// A server that looks for the shard has accepted the capability.
 Task<Result<void>> capability_is_believed(Actor& actor, std::string address,
                                           proto::ShardReadRequest request) {
   const auto read =
@@ -56,7 +56,7 @@ Task<Result<void>> forge_capability_fields(Stage& stage) {
   co_return Result<void>();
 }
 
-// To a false ticket the leader answers as if the file were gone.
+// To a forged ticket the leader answers as if the file were gone.
 Task<Result<void>> opening_is_believed(Actor& actor, metadata::FileHandle file,
                                        metadata::Opening opening) {
   const metadata::LocateQuery query{
@@ -66,7 +66,7 @@ Task<Result<void>> opening_is_believed(Actor& actor, metadata::FileHandle file,
   co_return found;
 }
 
-// A ticket counts only after the file has left its path.
+// A ticket matters only after the file has been moved or removed.
 Task<Result<void>> forge_opening_fields(Stage& stage) {
   Actor& eve = stage.eve;
   CO_TRY_VOID(co_await stage.whole());

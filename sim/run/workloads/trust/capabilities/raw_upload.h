@@ -1,6 +1,6 @@
 #pragma once
-// RawUpload: an upload of eve with one short block, whose requests a trick makes itself. A plain
-// value.
+// RawUpload: an upload of one short block by the user eve. A misuse test sends its requests
+// directly, without the client library. A plain value.
 
 #include "sim/run/workloads/trust/capabilities/stage.h"
 
@@ -19,11 +19,11 @@ struct RawUpload {
 
   const metadata::PlacedShard& shard() const { return block.shards.front(); }
   ec::StripeShape shape() const;
-  // For the first shard, as its capability allows.
+  // Builds the request that begins the first shard, within its capability's limits.
   proto::ShardBeginRequest begin_request() const;
   // Sends these kShardBytes as the whole first shard.
   Task<Result<void>> store(Stage& stage, std::string bytes) const;
-  // For all bytes of the first shard, with the upload's capability.
+  // Builds a request to read the whole first shard, with the upload's capability.
   proto::ShardReadRequest read_request() const;
 
   metadata::UploadStarted upload;

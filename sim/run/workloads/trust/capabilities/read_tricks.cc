@@ -64,7 +64,7 @@ Task<Result<void>> read_other_block(Stage& stage) {
   co_return fail(Code::kUnavailable, "the two blocks have no server in common");
 }
 
-// `offset` is of the block, and not of the file's part of it.
+// `offset` is relative to the block, not to the file's range within the block.
 Task<Result<void>> read_outside(Stage& stage, std::string kind, LocatedBlock block,
                                 uint64_t offset) {
   const uint32_t k = block.policy.data_shards();

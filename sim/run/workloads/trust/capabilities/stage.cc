@@ -7,7 +7,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Longer than a frame of an encrypted file, which is cut only between frames.
+// Longer than a frame of an encrypted file, which can be truncated only between frames.
 constexpr size_t kStagedFileBytes = 40'000;
 constexpr size_t kStagedPartBytes = 100;
 
@@ -73,7 +73,7 @@ proto::ShardReadRequest read_request(const metadata::LocatedBlock& block,
 
 Task<Result<rpc::Reply>> call_at(Actor& actor, std::string address, rpc::Method method,
                                  Buffer message, Buffer bulk) {
-  // A client learns from a metadata server which authority to believe.
+  // A client learns from a metadata server which certificate authority to trust.
   if (actor.env.trust()->authorities().empty())
     CO_TRY_VOID(co_await actor.session.query(metadata::MapQuery{}));
   CO_TRY(server, Address::parse(address));

@@ -1,7 +1,7 @@
 #pragma once
-// Stage: two users who misuse their own capabilities, and the steps that their tricks share. It
-// needs only an Env for each identity, so the tricks run in the simulator and against real servers.
-// Lives for one trick; one thread.
+// Stage: two users who misuse their own capabilities, and the steps that these misuse tests share.
+// It needs only an Env for each identity, so the tests run in the simulator and against real
+// servers. Lives for one test; one thread.
 
 #include <functional>
 #include <string>
@@ -39,9 +39,9 @@ struct Misuse {
 };
 
 struct Stage {
-  // The first block of eve's file of this name, which is put first if it is not there.
+  // Returns the first block of the user eve's file `name`, creating the file if it is missing.
   Task<Result<metadata::LocatedBlock>> file(std::string name, nodes::PutOptions options);
-  // Of a file with a block of its own, and of a copy that was cut to the first bytes of that block.
+  // whole() returns a file's own block; part() returns it for a copy truncated to its first bytes.
   Task<Result<metadata::LocatedBlock>> whole(std::string name = "whole");
   Task<Result<metadata::LocatedBlock>> part();
   Task<Result<metadata::LocatedBlock>> locate(std::string name);
@@ -50,12 +50,12 @@ struct Stage {
   Actor& eve;
   Actor& bob;
   Actor& root;
-  std::string prefix;  // of all paths; both users may write there
-  // Makes the request, or leaves it out. A request that succeeds is a breach.
+  std::string prefix;  // the prefix of all paths; both users may write there
+  // Sends a forbidden request, or skips it. A request that succeeds is a violation.
   std::function<Task<>(Misuse, Task<Result<void>>)> judge;
 };
 
-// An error says that the trick could not be prepared.
+// One misuse test. It returns an error only if its setup failed.
 using Trick = Task<Result<void>> (*)(Stage& stage);
 std::vector<Trick> read_tricks();
 std::vector<Trick> upload_tricks();
@@ -63,12 +63,12 @@ std::vector<Trick> append_tricks();
 std::vector<Trick> forgery_tricks();
 std::vector<Trick> all_tricks();
 
-// With the shard's own capability.
+// Builds a read request that carries the shard's own capability.
 proto::ShardReadRequest read_request(const metadata::LocatedBlock& block,
                                      const metadata::LocatedShard& shard, ec::ByteRange range);
 Task<Result<rpc::Reply>> call_at(Actor& actor, std::string address, rpc::Method method,
                                  Buffer message, Buffer bulk = {});
-// For Stage::judge.
+// Drops the request's value, so that the request can be passed to Stage::judge.
 template <class T>
 Task<Result<void>> succeeds(Task<Result<T>> request) {
   CO_TRY_VOID(co_await std::move(request));

@@ -68,7 +68,7 @@ Task<Result<void>> write_as_other_client(Stage& stage, RawUpload upload) {
 
 // The second bytes differ by the polynomial of CRC-32C, so every checksum is the same.
 Task<Result<void>> shard_is_replaced(Stage& stage, RawUpload upload) {
-  // In a longer time the disk with the first bytes may be declared failed.
+  // After a longer time, the disk that holds the original bytes may be declared failed.
   const Instant until = stage.eve.env.now() + 1s;
   std::string forged = shard_of('\0');
   forged.replace(0, 5, "\xf1\x76\xec\x05\x01");
