@@ -18,7 +18,7 @@ struct SecureCluster {
       : foundation(Foundation::make({number, 1}, {number, 2}, "ROOT", kRootSecret).value()),
         state(founded(foundation, Mode::kRequire, {})) {}
 
-  // Of a server with the key `number`, under the newest authority; the state does not have it.
+  // Issues credentials for key `number` under the newest authority, without adding them to `state`.
   ServerCredentials certify(uint8_t number, Role role) const {
     ServerCredentials made{.seed = {number}, .chain = foundation.chain, .state = state};
     made.chain.insert(made.chain.begin(), certify_server(foundation.seed, server(number, role)));
@@ -39,7 +39,7 @@ struct SecureCluster {
     foundation.chain.insert(foundation.chain.begin(), next);
     return add_authority(state, foundation);
   }
-  // What a metadata server with the present state takes the peer for.
+  // Returns the role that a metadata server with the current trust state assigns to the peer.
   Role role_of(const TlsProof& peer) const {
     return Trust::of_server(certify(1, Role::kMetadata))->identify(&peer).role;
   }

@@ -27,7 +27,7 @@ def timed(cluster, *words):
 
 
 def put_files(cluster, path, numbers, size):
-    """Each has other bytes. A directory has 100 numbers."""
+    """Stores files with distinct contents, 100 to a directory."""
     tree = tempfile.mkdtemp(dir="/dev/shm" if size < 4096 else cluster.place)
     for number in numbers:
         os.makedirs(f"{tree}/{number // 100}", exist_ok=True)

@@ -1,4 +1,4 @@
-// Capabilities as the leader gives them and as a chunk server judges them.
+// Capabilities as the leader issues them and as a chunk server checks them.
 #include <map>
 #include <set>
 
@@ -56,7 +56,7 @@ class Servers {
     issuer(caller).grant(answer);
     return std::get<metadata::FileLocation>(answer);
   }
-  // What the server of the shard says to a read with that shard's capability; empty: yes.
+  // Returns the server's error for a read with that shard's capability, or "" if it is allowed.
   std::string read(const LocatedBlock& block, uint32_t shard, ec::ByteRange range,
                    const trust::Principal& caller = kEve) const {
     const auto checked =

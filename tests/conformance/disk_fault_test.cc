@@ -1,5 +1,5 @@
-// Disks that hang, machines that are short of something, and bytes that come from the device: what
-// both worlds promise of them.
+// Tests that simulated and real disks behave alike: when they hang, when the machine is short of a
+// resource, and when reads go to the device.
 #include "core/env/nursery.h"
 
 #include "tests/conformance/world.h"

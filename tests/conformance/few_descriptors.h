@@ -1,6 +1,6 @@
 #pragma once
-// FewDescriptors: leaves the program so many descriptors, until it is destroyed. What needs one and
-// is none of the test's business (a sanitizer that looks at a class for the first time) has to have
+// FewDescriptors: leaves the process only `left` free file descriptors, until it is destroyed.
+// Unrelated work that needs a descriptor, such as a sanitizer's first check of a class, must have
 // happened before.
 
 #include <sys/resource.h>

@@ -21,7 +21,7 @@ namespace {
 bool gives_one_page = false;
 int answers_of_nothing = 0;
 
-const struct statvfs* file_system = nullptr;  // what is said of every one
+const struct statvfs* file_system = nullptr;  // the faked statvfs result for every file system
 
 template <class Function>
 Function* next(const char* name) {
@@ -85,7 +85,7 @@ TEST_CASE("a disk has the used and the free space that df shows") {
   status.f_frsize = 512;
   status.f_bsize = 4096;
   status.f_blocks = 1000;
-  status.f_bfree = 300;  // 50 of them for root
+  status.f_bfree = 300;  // 50 free blocks are reserved for root
   status.f_bavail = 250;
   file_system = &status;
   Space space;

@@ -17,7 +17,7 @@
 
 namespace {
 
-std::atomic<bool> is_silent = false;  // the name server of "silent.test"
+std::atomic<bool> is_silent = false;  // whether the name server of "silent.test" hangs
 std::atomic<int> silent_look_ups = 0;
 
 const std::map<std::string_view, const char*> kKnown = {{"machine.test", "127.0.1.1"},
@@ -119,7 +119,7 @@ TEST_CASE("the addresses of a name are tried family by turn") {
   CHECK_EQ(net::endpoints_in_turn(std::vector(100, address("::1")), 7).size(), 16u);
 }
 
-// Connects to whichever of these answers; its port, or 0.
+// Connects to whichever endpoint answers. Returns its port, or 0.
 uint16_t connect_to_any(net::Process& process, net::Loop& loop,
                         const std::vector<tcp::endpoint>& endpoints) {
   const auto attempt =
@@ -142,7 +142,7 @@ TEST_CASE("an address that refuses or says nothing is followed by the next") {
   tcp::acceptor silent(loop.io(), tcp::v4());
   silent.bind(local(0));
   silent.listen(0);
-  std::vector<tcp::socket> callers;  // fill its queue: it drops what comes then
+  std::vector<tcp::socket> callers;  // fill the accept queue, so that later connects are dropped
   for (int i = 0; i < 2; ++i) {
     callers.emplace_back(loop.io(), tcp::v4()).native_non_blocking(true);
     const auto endpoint = silent.local_endpoint();

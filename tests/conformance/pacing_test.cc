@@ -46,7 +46,7 @@ TEST_CASE("BBR is replaced at both ends of a local connection, and can be restor
     ++sockets;
     CHECK_EQ(net::congestion_control(socket), unpaced);
   }
-  CHECK_EQ(sockets, 3);  // with the listener
+  CHECK_EQ(sockets, 3);  // including the listening socket
 }
 
 }  // namespace

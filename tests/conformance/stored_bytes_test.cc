@@ -1,5 +1,5 @@
-// Replies of stored bytes in both worlds. Whatever happens to their file, the caller gets the right
-// bytes or a mismatch, and the connection stays.
+// Replies that are sent straight from a file, simulated and real. Whatever happens to their file,
+// the caller gets the right bytes or a mismatch, and the connection stays.
 #include <memory>
 #include <string>
 #include <vector>

@@ -1,5 +1,6 @@
-// TlsSocket over pipes in memory, where every count repeats: its copies, allocations and calls of
-// the carrier, the memory of idle connections, and carriers that take or give only a few bytes.
+// TlsSocket over pipes in memory, where counts are deterministic: its copies, allocations and calls
+// of the transport, the memory of idle connections, and transports that take or give only a few
+// bytes.
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -48,7 +49,7 @@ void* counted_malloc(size_t size, const char* file, int line) {
   return counted_realloc(nullptr, size, file, line);
 }
 
-// OpenSSL allows this only before its first allocation.
+// OpenSSL accepts custom allocators only before its first allocation.
 const bool kTlsHeapCounts =
     CRYPTO_set_mem_functions(counted_malloc, counted_realloc, counted_free) == 1;
 
@@ -193,7 +194,7 @@ struct TlsPipes {
     send(link, bytes);
     CHECK((receive(link, bytes.size()).bytes == bytes));
   }
-  // Counts from now on, when the buffers exist.
+  // Resets the counters after a first frame has allocated the buffers.
   Link& connect_and_warm_up(const std::string& frame) {
     REQUIRE(kTlsHeapCounts);
     Link& link = connect();
@@ -267,7 +268,7 @@ TEST_CASE_FIXTURE(TlsPipes, "a connection that pauses within a TLS record loses 
     for (Link& link : links)
       if (&link != &paused) pass(link, message);
   };
-  // Within the record's header, just behind the header, and within the body.
+  // Splits the record inside its header, just after the header, and inside its body.
   for (const size_t arrived : {3U, 5U, 500U}) {
     send(paused, message);
     const std::string late = paused.forth.bytes.substr(arrived);

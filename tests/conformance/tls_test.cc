@@ -1,4 +1,4 @@
-// Mutual TLS: what both networks promise of start_tls and accept_tls.
+// Mutual TLS: the guarantees of start_tls and accept_tls, on the simulated and the real network.
 #include "core/base/limits.h"
 #include "core/crypto/signing.h"
 #include "core/trust/certificate.h"
@@ -12,7 +12,7 @@ namespace {
 
 using Shown = std::shared_ptr<const TlsIdentity>;
 
-// With a chain that leads to an authority, or with none.
+// Returns an identity with a certificate chain to an authority if `certified`, else with none.
 Shown tls_identity(uint8_t number, bool certified) {
   const crypto::Key authority{99};
   TlsIdentity self{.seed = {number}};

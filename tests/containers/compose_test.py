@@ -29,7 +29,7 @@ CHUNKS = [f"chunk-{number}" for number in range(1, 7)]
 
 
 class Project:
-    """Starts containers regardless of depends_on, as an engine does after a reboot."""
+    """A Compose project. It ignores depends_on, as an engine does after a reboot."""
 
     def __init__(self, case, file):
         self.image = sandbox.Image()

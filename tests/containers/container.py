@@ -58,7 +58,7 @@ class Container:
 
     @property
     def pid(self):
-        """Of process 1, once it runs the command; else None."""
+        """The host pid of the container's process 1, or None until it runs the command."""
         try:
             (pid,) = children_of(self.process.pid)
             return pid if os.readlink(f"/proc/{pid}/exe").startswith(str(self.root)) else None

@@ -86,7 +86,7 @@ class ControlPlane:
         return answer.status, answer.read()
 
     def ask(self, method, path, body=None):
-        """A relative path lies in the default namespace. None: there is no such object."""
+        """A relative path is in the default namespace. Returns None for a missing object."""
         status, text = self.exchange(
             method, path if path.startswith("/") else f"/api/v1/namespaces/default/{path}", body)
         assert status < 300 or status == 404, f"{method} {path}: {text.decode()}"

@@ -61,7 +61,7 @@ class Host:
         ADDRESSES[name] = self.address
 
     def remove(self):
-        """Its address falls silent, and its name is unknown."""
+        """Removes the host: its address stops answering, and its name stops resolving."""
         if ADDRESSES.get(self.name) == self.address:
             del ADDRESSES[self.name]
         run("umount", self.namespace)

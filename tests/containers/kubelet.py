@@ -28,7 +28,7 @@ class Pod:
         self.host = Host(f"{self.name}.{self.spec.get('subdomain')}.default.svc.cluster.local")
         self.waiting = [*self.spec.get("initContainers", []), *self.spec["containers"]]
         self.container = self.probing = None
-        self.log = ""  # of the containers that have ended
+        self.log = ""  # the output of the containers that have exited
         self.ready, self.due, self.phase, self.reported = False, 0, "Pending", None
 
     def field(self, reference):

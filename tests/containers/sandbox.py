@@ -52,7 +52,7 @@ def program(name):
 
 
 def install(package):
-    """From conda-forge, into build/conda."""
+    """Installs a package from conda-forge into build/conda."""
     folder = SOURCE / "build/conda" / package
     folder.parent.mkdir(parents=True, exist_ok=True)
     with (folder.parent / "lock").open("w") as lock:

@@ -15,14 +15,14 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 from patience import PATIENCE  # noqa: E402
 from patience import eventually as eventually  # noqa: E402
 
-# A file that was appended to when all servers were killed, in clusters from version 3 on. So many
-# of its lines had been confirmed.
+# A file that was being appended to when all servers were killed (cluster version 3 and later).
+# GROWING_LINES of its lines had been acknowledged.
 GROWING, GROWING_SINCE, GROWING_LINES = "/growing", 3, 1000
 UNDER_CUSTOMER_KEY = "/bucket/encrypted/customer"  # only S3 reads this file
 
 
 def lines(first: int, end: int) -> bytes:
-    """What GROWING consists of."""
+    """Returns the given range of lines of the file GROWING."""
     return b"".join(b"line %07d of a growing file\n" % number for number in range(first, end))
 
 
@@ -40,7 +40,7 @@ class Cluster:
                                 env=self.environment, **options)
 
     def dogfs(self, *words: object, given: bytes = b"") -> bytes:
-        """What the command prints."""
+        """Runs a dogfs command and returns its output."""
         done = subprocess.run([str(word) for word in (self.program, *words)], input=given,
                               env=self.environment, capture_output=True, timeout=PATIENCE,
                               check=False)
@@ -56,7 +56,7 @@ class Cluster:
         self.dogfs("cluster", verb, *words, "--dir", self.directory)
 
     def status(self, kind: str) -> list[Row]:
-        """Of the "cluster", or of each "node"."""
+        """Returns the status rows of one kind: "cluster" or "node"."""
         rows = self.rows("cluster", "status", "--dir", self.directory)
         return [row for row in rows if row["type"] == kind]
 
@@ -64,7 +64,7 @@ class Cluster:
         return int(self.status("cluster")[0]["version"])
 
     def stored(self, path: str) -> Row:
-        """What is known of it; the SHA-256 of a file; what a directory holds, and may hold."""
+        """Returns a path's attributes, with a file's SHA-256 or a directory's usage and quota."""
         (stat,) = self.rows("stat", path)
         if path == UNDER_CUSTOMER_KEY or "file_type" in stat:
             return {"stored": path, "stat": stat}

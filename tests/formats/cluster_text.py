@@ -13,7 +13,7 @@ import pathlib
 import typing
 
 _LEFT_OUT = ("server.log", "audit.log")
-_CHARACTERS = 100  # of a line of base64
+_CHARACTERS = 100  # per line of base64
 
 Row = dict[str, typing.Any]
 

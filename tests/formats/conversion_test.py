@@ -36,7 +36,7 @@ def succeeds(cluster: Cluster, *words: object) -> bool:
 
 
 def figure_of(cluster: Cluster, figure: str, *command: str) -> typing.Any:
-    """Whatever the exit code, which tells the health."""
+    """Reads one value from a command's JSON. Ignores the exit code, which reflects health."""
     with cluster.start(*command, "--json", stdout=subprocess.PIPE) as process:
         return json.loads(process.communicate()[0])[figure]
 
@@ -100,7 +100,7 @@ def check(cluster: Cluster, requests: list[cluster_text.Row], stack: contextlib.
 
 
 def compare_rates(cluster: Cluster, mib: int, stack: contextlib.ExitStack) -> None:
-    """Both read every block once. Repair writes one shard of it, and the conversion nine."""
+    """Compares repair with conversion. Both read each block once; they write 1 and 9 shards."""
     stack.callback(cluster.control, "down")
     cluster.control("up", "--meta", 1, "--chunk", 9, "--policy", "rs-2-1", "--block", "16MiB")
     content = os.urandom(32 << 20)

@@ -36,11 +36,11 @@ TEXTS = {path.stem: cluster_text.load(path)
          for path in sorted(pathlib.Path(__file__).resolve().parent.glob("*.txt"))}
 VERSIONS = {text.about["version"] for text in TEXTS.values()}
 RELEASED_VERSION = 15  # the newest cluster version of the latest release
-# Of each release, the cluster with the most kinds of files.
+# For each release, the cluster with the most kinds of files.
 MOUNTED = [TEXTS[name] for name in ("de32b9c_version_5", "89f93b8_version_9",
                                     "2c24ecc_version_12_groups", "fc789e5_version_14_groups")]
 
-# These change by themselves when append blocks are sealed and converted.
+# These attributes change by themselves when append blocks are sealed and converted.
 PASSING = {"appending", "blocks"}
 # A minute after its start a gateway removes this record and creates it again, once an hour.
 TURN = "/.users/turns/lifecycle"
@@ -66,7 +66,7 @@ class Formats(unittest.TestCase):
 
     def check_beside_turn(self, cluster: Cluster, path: str, expected: cluster_text.Row,
                           had_turn: bool) -> None:
-        """TURN, or a directory above it. Only a turn taken during this test excuses a change."""
+        """Checks TURN or an ancestor. It may differ only if a gateway renewed TURN in this test."""
         def turn() -> list[cluster_text.Row]:
             with contextlib.suppress(AssertionError):
                 return cluster.rows("stat", TURN)
@@ -107,7 +107,7 @@ class Formats(unittest.TestCase):
                              request["answer"], request["get"])
 
     def check_growing(self, cluster: Cluster) -> None:
-        """What was confirmed is there, perhaps more of what was on its way, and it grows on."""
+        """Checks that the file has at least its acknowledged lines, and accepts more appends."""
         found = cluster.dogfs("cat", GROWING)
         count = found.count(b"\n")
         self.assertGreaterEqual(count, GROWING_LINES)

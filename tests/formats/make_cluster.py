@@ -26,7 +26,7 @@ DATED = 1_000_000_000  # when the file "dated" was modified
 REPAIR_SINCE = 7
 FILLER = 64 << 10  # bytes of the files that fill the log; the most that an inode takes
 
-# What is stored, each with the cluster version that it needs.
+# The commands that fill the cluster, each with the cluster version that it needs.
 BEFORE_THE_SNAPSHOT = (
     (1, "mkdir -p /deep/größe"),
     (1, "mkdir /replicated --policy rep-3"),
@@ -87,7 +87,7 @@ BEHIND_THE_SNAPSHOT = (
 
 
 def content(name: str, size: int) -> bytes:
-    """Bytes that tell where they belong, and yet take little room."""
+    """Returns bytes that identify their file and offset, and that compress well."""
     pages = (f"{name} {number:06}".encode().ljust(4096, b".") for number in range(size // 4096 + 1))
     return b"".join(pages)[:size]
 
@@ -100,7 +100,7 @@ def perform(cluster: Cluster, place: pathlib.Path, steps: tuple[tuple[int, str],
 
 
 def fill_log(cluster: Cluster, place: pathlib.Path) -> None:
-    """Until the metadata server has taken a snapshot, which it does by the length of its log."""
+    """Writes until the Raft log is long enough for the metadata server to take a snapshot."""
     data = cluster.directory / "meta-1/data"
     earlier = set(data.rglob("snapshots/*"))  # a metadata group begins with a snapshot
     for _ in range(1000):
@@ -129,7 +129,7 @@ def rebuild_shards(cluster: Cluster) -> None:
 
 
 def feed(appender: subprocess.Popen[bytes]) -> None:
-    """Line by line, until it is gone."""
+    """Sends lines to the appender until it exits."""
     assert appender.stdin
     with contextlib.suppress(BrokenPipeError), appender.stdin as pipe:
         for number in itertools.count(GROWING_LINES):
@@ -139,7 +139,7 @@ def feed(appender: subprocess.Popen[bytes]) -> None:
 
 
 def kill_servers(cluster: Cluster) -> None:
-    """All at once."""
+    """Kills all servers at the same time."""
     nodes = [row["name"] for row in cluster.status("node")]
     kills = [cluster.start("cluster", "kill", node, "--dir", cluster.directory,
                            stdout=subprocess.DEVNULL) for node in nodes]

@@ -37,7 +37,7 @@ _FACTS = re.compile(rb"<(Key|Value|VersionId|IsLatest|ETag|Size|UploadId|PartNum
 
 
 def signer_of(cluster: Cluster, key: Row | None = None) -> Signer:
-    """With the root key, unless another key is given."""
+    """Returns an S3 client that signs with `key`, by default the root key."""
     home = cluster.directory / "gateway"
     pair = key or json.loads(next(cluster.directory.rglob("root-key.json")).read_text())
     return Signer((home / "address").read_text().strip(), pair["access_key"], pair["secret_key"])
@@ -45,7 +45,7 @@ def signer_of(cluster: Cluster, key: Row | None = None) -> Signer:
 
 def send(s3: Signer, method: str, target: str, body: bytes = b"",
          headers: dict[str, str] | None = None) -> bytes:
-    """The body of the answer, else its ETag."""
+    """Sends a request. Returns the response's body, or its ETag if the body is empty."""
     digest = base64.b64encode(hashlib.md5(body).digest()).decode()
     answer = s3.ask(method, target, body, {"content-md5": digest} | (headers or {}))
     if answer.status >= 300:

@@ -10,7 +10,7 @@
 namespace dogfs::fuzz {
 namespace {
 
-// A fuzzer that begins with what its parser refuses at once tests little.
+// A fuzzer tests little if the parser rejects its seed inputs at once.
 TEST_CASE("each file of the corpus is understood, unless its name says that it is refused") {
   for (const Target& target : kTargets) {
     for (const auto& entry : std::filesystem::directory_iterator(

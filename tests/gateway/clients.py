@@ -17,11 +17,11 @@ INSTALLED = HERE.parents[1] / "build/clients"
 
 
 class Refused(Exception):
-    """A command failed; its text is what it said."""
+    """A client's command failed. The exception's text is the command's output."""
 
 
 class Door(typing.NamedTuple):
-    """Where a gateway answers, and to whom."""
+    """A gateway's address and the key for it."""
 
     address: str  # "127.0.0.1:9000"
     access_key: str
@@ -33,10 +33,10 @@ class Door(typing.NamedTuple):
 
 
 class Client:
-    """One of them. Without its program `missing` says so."""
+    """A third-party S3 client. `missing` reports when its program is not installed."""
 
     program = ""
-    refusal = "403|SignatureDoesNotMatch"  # what it says of a wrong key
+    refusal = "403|SignatureDoesNotMatch"  # matches the client's error for a wrong key
 
     def __init__(self, door: Door, place: pathlib.Path) -> None:
         self.door, self.place = door, place
@@ -72,7 +72,7 @@ class Client:
         raise NotImplementedError
 
     def close(self) -> None:
-        """Nothing of it is left to run."""
+        """Stops any process that the client has left running."""
 
 
 class AwsCli(Client):
@@ -94,7 +94,7 @@ class AwsCli(Client):
 
 
 class Script(Client):
-    """One of a library, by a script beside this file."""
+    """An S3 library, driven by a script beside this file."""
 
     words: tuple[object, ...] = ()
     folder: pathlib.Path | None = None
@@ -198,7 +198,7 @@ class Rclone(Client):
 
 
 class Hadoop(Client):
-    """Its file system shell over s3a."""
+    """Hadoop's file system shell over s3a."""
 
     program = "mvn"
     jars = INSTALLED / "hadoop"
@@ -252,7 +252,7 @@ class S3fs(Client):
     """A bucket as a directory of Linux. The first use mounts it."""
 
     program = "s3fs"
-    refusal = "Failed to connect by sigv4"  # it tries an older signature then
+    refusal = "Failed to connect by sigv4"  # s3fs then tries an older signature
 
     def __init__(self, door: Door, place: pathlib.Path) -> None:
         super().__init__(door, place)
@@ -275,7 +275,7 @@ class S3fs(Client):
         self.run(self.program, bucket, self.mounted, "-o", f"url={self.door.url}",
                  "-o", "use_path_request_style", "-o", f"passwd_file={password}",
                  "-o", "endpoint=us-east-1", "-o", f"logfile={log}", "-o", "retries=1")
-        until = time.monotonic() + PATIENCE  # it goes to the background before it knows
+        until = time.monotonic() + PATIENCE  # s3fs daemonizes before it has mounted
         while not os.path.ismount(self.mounted):
             said = log.read_text() if log.is_file() else ""
             if time.monotonic() > until or "result of checking service" in said:
@@ -312,7 +312,7 @@ def install() -> None:
 
 
 def install_changed() -> None:
-    """What comes from PyPI and npm, once for each of their lists."""
+    """Installs the PyPI and npm packages whenever their lists have changed."""
     python, node = INSTALLED / "python", INSTALLED / "node"
     wanted, done = HERE / "requirements.txt", python / "requirements.txt"
     if not done.is_file() or done.read_bytes() != wanted.read_bytes():

@@ -77,7 +77,7 @@ class ConsoleCase(unittest.TestCase):
             self.gateway.run("cluster", verb, name, "--dir", str(self.gateway.directory))
 
     def run_line(self, line: str) -> None:
-        """A command line that the page showed."""
+        """Runs a command line that the page showed."""
         self.gateway.run(*shlex.split(line)[1:])
 
     def visit(self, place: str) -> None:

@@ -1,4 +1,4 @@
-"""The console on a cluster in trouble. The cases share a cluster, and run in order."""
+"""The console on a degraded cluster. The cases share a cluster, and run in order."""
 
 import contextlib
 import os
@@ -29,7 +29,7 @@ class Cluster(ConsoleCase):
         self.store(*(f"/films/{i}.bin" for i in range(12)), content=os.urandom(2 * MIB))
         self.visit("cluster")
         expect(page.get_by_text("DogFS holds 24 MiB")).to_be_visible()
-        expect(page.get_by_text("are free")).to_have_count(0)  # they share one disk
+        expect(page.get_by_text("are free")).to_have_count(0)  # the servers share one disk
         expect(page.get_by_role("row", name="Live data")).to_contain_text("24 MiB")
         expect(page.locator(".load").filter(has_text="B/s")).to_have_count(7)
         self.content("/films/0.bin")

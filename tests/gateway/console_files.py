@@ -1,4 +1,4 @@
-"""The console's places Files and Trash. Each case has a bucket of its own."""
+"""The console's Files and Trash pages. Each case has a bucket of its own."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""The console's login, its place Users, and what it offers to whom."""
+"""The console's login, its Users page, and the actions that each user is offered."""
 
 from console_browser import PHONE, SAFE, ConsoleCase
 from playwright.sync_api import expect

@@ -17,12 +17,12 @@ from patience import PATIENCE  # noqa: E402
 from patience import WAIT_UNTIL_HEALTHY as WAIT_UNTIL_HEALTHY  # noqa: E402
 from patience import eventually as eventually  # noqa: E402
 
-# Of metadata. Taken out of the environment, as a server warns of variables that it does not know.
+# The number of metadata groups. Popped, because a server warns of unknown variables.
 GROUPS = os.environ.pop("DOGFS_TEST_GROUPS", "")
 
 
 class Answer:
-    """Status, headers and bytes of an answer; a refusal is one, too."""
+    """The status, headers and body of an HTTP response, including an error response."""
 
     def __init__(self, response: Any) -> None:
         self.status: int = response.status
@@ -61,7 +61,7 @@ class LocalGateway:
         self.place.cleanup()
 
     def run(self, *words: str) -> str:
-        """A command of dogfs on this cluster."""
+        """Runs a dogfs command on this cluster."""
         target = [] if words[0] == "cluster" else ["--cluster", str(self.directory)]
         done = subprocess.run([self.program, *words, *target], text=True, capture_output=True,
                               timeout=PATIENCE, check=False)
@@ -71,7 +71,7 @@ class LocalGateway:
 
     def request(self, method: str, path: str, body: bytes | None = None,
                 headers: dict[str, str] | None = None) -> Answer:
-        """As it is, from anybody."""
+        """Sends an HTTP request as given, without adding credentials."""
         request = urllib.request.Request(self.address + path, body, headers or {}, method=method)
         try:
             with urllib.request.urlopen(request, timeout=PATIENCE) as response:
@@ -81,7 +81,7 @@ class LocalGateway:
 
     def ask(self, method: str, path: str, body: Any = None,
             headers: dict[str, str] | None = None) -> Answer:
-        """Of the REST API, by who is logged in. What is not bytes is sent as JSON."""
+        """Calls the REST API as the logged-in user. A body other than bytes is sent as JSON."""
         sent = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
         all_headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
         return self.request(method, "/api/v1" + path, sent, all_headers | (headers or {}))

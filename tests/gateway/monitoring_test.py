@@ -28,7 +28,7 @@ TARGETS = 12  # 3 metadata servers, 7 chunk servers, the gateway and the cluster
 
 
 def setUpModule() -> None:
-    program("prometheus")  # downloads it
+    program("prometheus")  # downloads Prometheus if needed
     network.enter()
 
 
@@ -76,7 +76,7 @@ class Monitoring(unittest.TestCase):
         return [json.loads(line) for line in lines]
 
     def request_id(self, key: str, *words: object) -> str:
-        """Of a request to S3."""
+        """Sends an S3 request and returns its request id."""
         return self.s3.curl("--output", os.devnull, "--write-out", "%header{x-amz-request-id}",
                             *words, f"{self.gateway.address}/bucket/{key}")
 

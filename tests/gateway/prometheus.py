@@ -36,7 +36,7 @@ def unpack() -> None:
     UNPACKED.parent.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=UNPACKED.parent) as name:
         place = pathlib.Path(name)
-        # Lists of its own need no root, and are never out of date.
+        # Private package lists need no root, and are never out of date.
         (place / "lists/partial").mkdir(parents=True)
         apt = ["apt-get", "-qq", "-o", "Acquire::Retries=3", "-o", f"Dir::Cache={place}",
                "-o", f"Dir::State::Lists={place}/lists"]
@@ -53,7 +53,7 @@ def program(name: str) -> pathlib.Path:
 
 
 def complaints(*words: str | pathlib.Path, text: str = "") -> str:
-    """Of promtool check; nothing when it is content."""
+    """Returns the errors of `promtool check`, or "" if it passes."""
     done = subprocess.run([program("promtool"), "check", *words], input=text, text=True,
                           capture_output=True, timeout=PATIENCE, check=False)
     return f"exit code {done.returncode}: {done.stdout}{done.stderr}" if done.returncode else ""
@@ -61,7 +61,7 @@ def complaints(*words: str | pathlib.Path, text: str = "") -> str:
 
 class Prometheus:
     def __init__(self, place: pathlib.Path, gateway: str, key: dict[str, str]) -> None:
-        """Set up as the README says, but in more of a hurry."""
+        """Configures Prometheus as the README says, but with shorter intervals."""
         shutil.copytree(SHIPPED, place)
         (place / "dogfs-secret").write_text(key["secret_key"] + "\n")
         self.configuration, rules = place / "prometheus.yml", place / "alerts.yml"

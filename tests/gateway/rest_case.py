@@ -128,7 +128,7 @@ class BucketCase(RestCase):
         return re.findall(r"<Key>(.*?)</Key>", listing)
 
     def names(self, route: str, **headers: Any) -> list[str]:
-        """Of all pages."""
+        """Returns the names from all pages of a listing."""
         names, after, more = [], "", True
         while more:
             page = self.ask("GET", f"{route}&after={after}", **headers).json
@@ -149,5 +149,5 @@ class BucketCase(RestCase):
                     {"Authorization": f"Bearer {token}"})
 
     def user_denied(self, *statements: dict[str, Any]) -> User:
-        """A user who may do all else."""
+        """Creates a user who may do everything that these statements do not deny."""
         return self.user(statement("Allow", "*", "*"), *statements)

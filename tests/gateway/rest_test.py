@@ -1,4 +1,4 @@
-"""The REST API of a real gateway, held against its own description.
+"""The REST API of a real gateway, checked against its OpenAPI description.
 
     python3 tests/gateway/rest_test.py PROGRAM [-v] [-k PATTERN]
 """
@@ -191,7 +191,7 @@ class Rest(RestCase):
         self.ask("DELETE", "/files/open?recursive=true", None, 403, **by_second)
         self.ask("DELETE", f"/keys/{second['access_key']}")
         self.ask("DELETE", "/users/reader")
-        time.sleep(1.2)  # so long a key may be remembered
+        time.sleep(1.2)  # the gateway may cache a key this long
         self.ask("GET", "/files/open/deep/file", None, 401, **by_second)
 
     def test_07_records_are_appended_and_quotas_hold(self) -> None:
@@ -271,7 +271,7 @@ class Rest(RestCase):
         self.assertGreater(after["request_microseconds"], before["request_microseconds"])
 
     def new_user(self, name: str, policy: str) -> str:
-        """Its header Authorization."""
+        """Creates a user and returns that user's Authorization header."""
         key = self.ask("POST", "/users", {"name": name, "policies": [policy]}).json
         return f"Bearer {self.gateway.ask('POST', '/session', key).json['token']}"
 

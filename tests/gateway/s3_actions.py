@@ -23,7 +23,7 @@ class Actions(S3Case):
         self.source = {"x-amz-copy-source": self.bucket + "/a"}
 
     def user_denied(self, action: str, condition: object = None, key: str = "") -> Signer:
-        """A user who may do everything else."""
+        """Creates a user who may do everything except this action."""
         name = f"user-{next(NUMBERS)}"
         denial = {"Effect": "Deny", "Action": f"s3:{action}",
                   "Resource": f"arn:aws:s3:::{self.bucket[1:]}/{key}" if key else "*",

@@ -1,4 +1,4 @@
-"""What is wrong is refused and leaves nothing behind."""
+"""Invalid S3 requests are refused and leave no data behind."""
 
 import contextlib
 import socket

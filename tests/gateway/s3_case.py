@@ -57,7 +57,7 @@ class S3Case(unittest.TestCase):
 
     def ask(self, method: str, target: str, body: str = "", headers: Headers | None = None,
             status: int = 200) -> Answer:
-        """By root; the target follows the name of the bucket."""
+        """Sends a request with the root key. `target` is appended to the bucket's name."""
         return self.expect(self.root.ask(method, self.bucket + target, body.encode(), headers),
                            status)
 
@@ -101,7 +101,7 @@ class S3Case(unittest.TestCase):
                                    secret_key=key["secret_key"])
 
     def native(self, *words: str) -> subprocess.CompletedProcess[str]:
-        """A command of dogfs that may fail."""
+        """Runs a dogfs command, which is allowed to fail."""
         key = {"AWS_ACCESS_KEY_ID": self.root.access_key,
                "AWS_SECRET_ACCESS_KEY": self.root.secret_key}
         return subprocess.run([self.gateway.program, *words, "--cluster", self.gateway.directory],

@@ -18,12 +18,12 @@ def document(*statements: Statement) -> str:
 
 class RightsCase(S3Case):
     def rule(self, effect: str, action: str, path: str = "*", **more: Any) -> Statement:
-        """The path follows the name of the bucket."""
+        """Builds a policy statement. `path` is appended to the bucket's name."""
         return {"Effect": effect, "Action": "s3:" + action,
                 "Resource": f"arn:aws:s3:::{self.bucket[1:]}{path}", **more}
 
     def user(self, *statements: Statement) -> Signer:
-        """Its name, and that of its policy, is `self.name` afterwards."""
+        """Creates a user with these statements. `self.name` then names the user and policy."""
         self.name = f"user-{next(NUMBERS)}"
         if statements:
             (self.place / "policy").write_text(document(*statements))

@@ -1,4 +1,4 @@
-"""A signature opens the request that it was made for, and no other."""
+"""A signature authorizes only the request that it was made for."""
 
 import dataclasses
 import email.utils

@@ -86,7 +86,7 @@ class Signer:
 
     def send(self, method: str, target: str, body: bytes = b"",
              headers: Headers | None = None) -> Answer:
-        """Adds no signature."""
+        """Sends a request without signing it."""
         connection = (http.client.HTTPSConnection(self.host, timeout=PATIENCE, context=self.tls)
                       if self.tls else http.client.HTTPConnection(self.host, timeout=PATIENCE))
         with contextlib.closing(connection):

@@ -1,4 +1,4 @@
-"""What anybody may send neither stalls the gateway nor becomes lines of an HTTP answer."""
+"""Unauthenticated input can neither stall the gateway nor inject lines into a response."""
 
 import base64
 import json

@@ -15,7 +15,7 @@ SOURCE = {"CopySource": "@bucket/dir/a b"}
 
 
 def settings(variant: int) -> dict[str, Arguments]:
-    """Each variant has other values."""
+    """Returns arguments for the bucket's settings, with different values for each variant."""
     policy = {"Version": "2012-10-17", "Statement": [{
         "Effect": "Deny", "Principal": "*", "Action": "s3:GetObject",
         "Resource": f"arn:aws:s3:::@bucket/{variant}"}]}
@@ -76,7 +76,7 @@ NO_EFFECT = {
     "AnnotationDirective": "COPY",  # no object has annotations
     "BucketKeyEnabled": True,  # it only saves calls to the key service
     "BucketNamespace": "global",  # the default
-    "Token": "1",  # of object lock; Amazon no longer asks for it
+    "Token": "1",  # the object lock token, which Amazon no longer requires
     "ContentLength": 5}  # the SDK sends it in any case
 
 

@@ -91,7 +91,7 @@ class Bucket:
         return value
 
     def comparable(self, text: str) -> str:
-        """Without the names, ids and times in which two such buckets differ."""
+        """Masks the names, ids and times in which two test buckets differ."""
         for placeholder, value in self.ids.items():
             text = text.replace(value, placeholder)
         return CHANGING.sub("", text)
@@ -159,7 +159,7 @@ def fault_of_member(trials: Trials, operation: str, name: str, shape: Any) -> st
     code, answer, state = trials.run(operation, request | {name: sample.value})
     if name in NO_EFFECT:
         return f"got {code}" if code else None
-    # Answers to HEAD have no code.
+    # Responses to HEAD have only an HTTP status, and no S3 error code.
     head = {"AccessDenied": "403", "PreconditionFailed": "412", "NotImplemented": "501",
             "InvalidArgument": "400"}
     if code != (head.get(sample.error, sample.error) if "Head" in operation else sample.error):
@@ -170,7 +170,7 @@ def fault_of_member(trials: Trials, operation: str, name: str, shape: Any) -> st
 
 
 def status_of(model: Any, bucket: str, query: str = "", more: Headers | None = None) -> int:
-    """Without botocore, which sends some operations to other hosts."""
+    """Sends the request without botocore, which sends some operations to other hosts."""
     target = model.http["requestUri"].replace("{Bucket}", bucket).replace("{Key+}", "key")
     parameters, headers = [query] if query else [], dict(more or {})
     for name, shape in model.input_shape.members.items():

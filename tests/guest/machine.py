@@ -26,7 +26,7 @@ def run(*words: str | pathlib.Path) -> None:
 
 
 def run_in(root: pathlib.Path, script: str) -> None:
-    """With its own processes, host name and loopback."""
+    """Runs a script in `root`, with its own process, host name and network namespaces."""
     run("unshare", "--net", "--uts", "--pid", "--kill-child", f"--mount-proc={root}/proc",
         "sh", "-c", 'ip link set lo up && hostname hosta && exec "$@"', "sh", "chroot", root,
         "env", "-i", "HOME=/root", "PATH=/usr/sbin:/usr/bin", "sh", "-c", script)
@@ -88,7 +88,7 @@ class Guest:
 
     @contextlib.contextmanager
     def boot(self, step: str) -> Iterator[subprocess.Popen[str]]:
-        """A failure gets the end of the guest's journal."""
+        """Boots the guest. A failure is reported with the end of the guest's journal."""
         with subprocess.Popen(self.command(step), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               text=True, errors="replace") as qemu:
             watchdog = threading.Timer(BOOT_SECONDS_MAX, qemu.kill)

@@ -26,7 +26,7 @@ std::optional<Code> code_of(const std::function<void()>& call) {
   }
 }
 
-// What two writers of one file did, in order, and when.
+// Returns a timed log of the actions of two writers of one file.
 std::string two_writers(uint64_t seed) {
   SimulatedCluster cluster(seed);
   cluster.inject({Fault::kKill, "metadata:leader", 100ms, 2s});

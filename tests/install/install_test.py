@@ -21,7 +21,7 @@ PLAIN_SAYS = "it rains\nlog\ntoday\n"
 
 
 def run(*command: object) -> str:
-    """The command's output; all that it said, when it fails."""
+    """Returns the command's output. A failure is reported with all of its output."""
     words = [str(word) for word in command]
     done = subprocess.run(words, text=True, capture_output=True, check=False)
     if done.returncode != 0:

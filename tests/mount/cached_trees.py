@@ -1,4 +1,4 @@
-"""The questions that a mount does not ask twice, with --cache and without."""
+"""Tests which requests a mount answers from its caches, with --cache and without."""
 
 import errno
 import fcntl

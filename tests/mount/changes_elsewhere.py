@@ -1,4 +1,4 @@
-"""What a mount does when another has just changed what its kernel has cached."""
+"""Tests a mount whose kernel has cached data that another mount has just changed."""
 
 import fcntl
 import os

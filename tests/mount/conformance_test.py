@@ -54,7 +54,7 @@ class Conformance(EncryptedCase):
         return set(re.findall(r"(?m)^(\S+) +ok$", said))
 
     def test_pjdfstest(self):
-        """It passes what the local disk passes. The path is short, since sockets need that."""
+        """The mount must pass all that the local disk passes. Sockets need the short path."""
         local = self.cluster.place / "local"
         local.mkdir()
         expected = self.passed_in(local)

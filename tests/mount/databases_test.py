@@ -94,7 +94,7 @@ class Postgres:
                                     **{"stdout": log, "stderr": log, **options})
 
     def keep_running(self):
-        """As a service manager does."""
+        """Restarts the server if it has exited, as a service manager would."""
         if not self.server or self.server.poll() is not None:
             self.server = self.launch("postgres", "-D", "data", "-k", self.place, "-h", "",
                                       "-B", "32", "-c", "recovery_init_sync_method=syncfs")

@@ -36,7 +36,7 @@ def why_no_mounts() -> str:
 
 
 def is_mounted(directory: pathlib.Path) -> bool:
-    """It does not ask the mount."""
+    """Checks the mount table, without accessing the mount itself."""
     table = pathlib.Path("/proc/self/mountinfo").read_text()
     return " " + str(directory).replace(" ", "\\040") + " " in table
 
@@ -53,7 +53,7 @@ class Mount:
                            *options, key=key)
 
     def process(self, name: str = "dogfs-worker") -> int:
-        """Of its worker, or with "dogfs" of its supervisor; 0 if that does not run."""
+        """The pid of the mount's worker, or with "dogfs" its supervisor; 0 if not running."""
         for folder in pathlib.Path("/proc").glob("[0-9]*"):
             try:
                 if ((folder / "comm").read_text().strip() == name and
@@ -69,7 +69,7 @@ class Mount:
         os.kill(process, number)
 
     def metric(self, name: str) -> float:
-        """Without "dogfs_mount_" before the name."""
+        """Reads one of the mount's metrics. `name` omits the prefix "dogfs_mount_"."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with opener.open(f"http://{self.address}/metrics", timeout=PATIENCE) as answer:
             rows = dict(line.rsplit(" ", 1) for line in answer.read().decode().splitlines())
@@ -134,7 +134,7 @@ class MountCase(MachineCase):
         self.a.mkdir()
 
     def own_mount(self, *options: object, key: Key | None = None) -> Mount:
-        """Of this test's directory; it ends with the test."""
+        """Mounts this test's directory until the test ends."""
         mount = self.cluster.mount("--path", self.path, *options, key=key)
         self.addCleanup(mount.close)
         return mount

@@ -147,7 +147,7 @@ class OtherTools(MountCase):
         with (top / "open").open("wb", buffering=0) as held:
             held.write(b"claimed")
             os.fsync(held.fileno())
-            fcntl.flock(held, fcntl.LOCK_EX)  # claims the file at once
+            fcntl.flock(held, fcntl.LOCK_EX)  # takes the file's lease at once
             done = self.cluster.run("admin", "policy", "/plain/existing", "--encrypt", "--existing",
                                     "--json")
             held.write(b" still")

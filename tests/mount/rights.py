@@ -12,7 +12,7 @@ class Rights(MountCase):
     OPTIONS = (*SMALL, "--secure")
 
     def user_with(self, name, *statements):
-        """Each statement: actions, and resources."""
+        """Creates a user. Each policy statement is a pair of actions and resources."""
         policy = {"Version": "2012-10-17", "Statement": [
             {"Effect": "Allow", "Action": actions} | ({"Resource": resources} if resources else {})
             for actions, resources in statements]}

@@ -155,12 +155,12 @@ class Situations(MountCase):
         began, before = time.monotonic(), self.first.metric("entries_total")
         shell(f"tar -xf {self.cluster.place}/many.tar", self.a)
         entries = self.first.metric("entries_total") - before
-        renewals = (time.monotonic() - began) // 5  # of the mount's claims
+        renewals = (time.monotonic() - began) // 5  # renewals of the mount's leases
         self.assertLessEqual(entries - renewals, 2 * 200 + 10)
         shell(f"diff -r {self.cluster.place}/many many", self.b)
 
     def make_names(self, count):
-        """Without the mount, which would take a request for each."""
+        """Creates files without the mount, which would need one request for each."""
         source = self.cluster.place / self.path[1:]
         source.mkdir()
         for number in range(count):
@@ -254,7 +254,7 @@ class Situations(MountCase):
         self.addCleanup(os.close, directory)
         lost = os.open(mount.directory / "d/f", os.O_RDWR)
         self.assertEqual(os.pread(lost, 4, 0), b"kept")
-        mount.signal(signal.SIGSTOP, "dogfs")  # it restarts the worker later
+        mount.signal(signal.SIGSTOP, "dogfs")  # the supervisor restarts the worker later
         worker = mount.process()
         os.pwrite(lost, b"lost", 0)
         mount.signal(signal.SIGKILL)

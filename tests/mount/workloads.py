@@ -23,7 +23,7 @@ def shell(script: str, place: pathlib.Path, **options) -> str:
 
 def together(work: Callable[..., None], *places: pathlib.Path,
              meanwhile: Callable[[], None] = lambda: time.sleep(0.01)) -> None:
-    """Each place gets a process, since locks belong to processes."""
+    """Runs `work` in one process per directory, since locks belong to processes."""
     workers = [FORK.Process(target=work, args=(place, number))
                for number, place in enumerate(places)]
     for worker in workers:

@@ -65,7 +65,7 @@ TEST_CASE("a further failure does not put off the detection of earlier ones") {
   model.detection_seconds = kYears * kSecondsPerYear;
   const auto estimate = estimate_loss(model, 1);
   REQUIRE(estimate);
-  // Any of 20 disks, and three of the other 19 before it is noticed.
+  // Any of 20 disks fails, and three of the other 19 fail before that is noticed.
   CHECK(std::abs(estimate->yearly / (20 * kRate * 969 * std::pow(kRate * kYears, 3)) - 1) < 0.05);
 }
 

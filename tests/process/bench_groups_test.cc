@@ -1,5 +1,5 @@
 // `dogfs bench groups` at tiny sizes: each comparison runs to its end, and leaves nothing behind.
-// No figure of time is judged.
+// No timing is checked.
 
 #include <filesystem>
 #include <map>

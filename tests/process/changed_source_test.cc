@@ -19,13 +19,13 @@ bool has_open(pid_t pid, const fs::path& file) {
   return false;
 }
 
-// As it waits for the servers. Between opening a file and looking at its state it runs.
+// Whether the process sleeps, waiting for servers. It never sleeps between its open and its stat.
 bool sleeps(pid_t pid) {
   const std::string stat = read_file(fs::path("/proc") / std::to_string(pid) / "stat");
   return stat.substr(stat.rfind(')') + 1).starts_with(" S");
 }
 
-// Puts the file, which `change` changes while the servers stand still and have nothing of it yet.
+// Puts the file, and calls `change` while the servers are paused and have none of its bytes yet.
 template <class Change>
 Outcome put_while(const Cluster& cluster, const fs::path& file, Change change) {
   const auto servers = cluster.pids();

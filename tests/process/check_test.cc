@@ -124,7 +124,7 @@ TEST_CASE("files are read without a leader, when old answers will do") {
   const Cluster cluster({"--meta", "3", "--chunk", "3", "--policy", "rs-2-1"});
   const std::string content = noise(300'000, 3);
   CHECK_EQ(cluster.put("/f", content, {"--no-pack"}).exit_code, 0);
-  CHECK(comes_true([&] {  // every metadata server has heard of it
+  CHECK(comes_true([&] {  // until every metadata server knows
     return cluster.dogfs({"admin", "group", "--json"}).exit_code == 0;
   }));
   const std::string leader = cluster.leader();

@@ -1,5 +1,5 @@
-// `get --continue`: what has come of a file when its get was cut off is not fetched again, as far
-// as it was surely on the disk.
+// `get --continue` does not fetch again the bytes that an interrupted get had already synced to the
+// local disk.
 
 #include <nlohmann/json.hpp>
 
@@ -22,7 +22,7 @@ struct Fetch {
   fs::path part(const std::string& of) const {
     return scratch / (".further." + of + ".dogfs-part");
   }
-  // As if a get had left these bytes, and so many of them had reached the disk.
+  // Fakes the partial file of an interrupted get, with its first `durable` bytes synced.
   void leave(const std::string& of, const std::string& bytes, size_t durable) const {
     write_file(part(of), bytes);
     write_file(part(of).string() + ".durable", fmt::format("{:020}", durable));
@@ -44,7 +44,7 @@ TEST_CASE("a get that was cut off goes on where it stopped") {
   const Fetch fetch;
   const std::string bytes = noise(9 * kMiB, 77);
   REQUIRE_EQ(fetch.cluster.put("/long", bytes).exit_code, 0);
-  // What is left of an earlier one counts: it shows by bytes that are not those of the file.
+  // A partial download is reused: its deliberately wrong byte shows in the result.
   std::string begun = bytes.substr(0, 5 * kMiB + 1);
   begun[0] = static_cast<char>(begun[0] ^ 1);
   fetch.leave(fetch.version("/long"), begun, begun.size());
@@ -54,12 +54,12 @@ TEST_CASE("a get that was cut off goes on where it stopped") {
   CHECK_EQ(line.at("bytes"), bytes.size() - begun.size());
   CHECK((fetch.got() == begun + bytes.substr(begun.size())));
   CHECK(fetch.parts().empty());
-  // Of a file that was replaced it does not.
+  // A partial download of a file that was since replaced is not reused.
   fetch.leave(fetch.version("/long"), begun, begun.size());
   REQUIRE_EQ(fetch.cluster.put("/long", bytes).exit_code, 0);
   CHECK_EQ(fetch.get().lines().at(0).at("begun_at"), 0);
   CHECK((fetch.got() == bytes));
-  // More than there is of the file is refused, and forgotten.
+  // A partial download that is longer than the file is refused and discarded.
   fetch.leave(fetch.version("/long"), bytes + "more", bytes.size() + 4);
   CHECK_EQ(fetch.get().exit_code, 7);
   CHECK_EQ(fetch.get().exit_code, 0);

@@ -67,7 +67,7 @@ TEST_CASE("what is done to a copy of a running cluster is not done to the origin
   copy_running(original, copy);
   copy_running(original, second);
 
-  // Before anything else was done to it, too.
+  // The check also applies before any other command has touched the copy.
   const std::string config = copy.path() + "/chunk-1/server.json";
   const Outcome by_hand = run(original.scratch(), {"chunk", "--config", config});
   CHECK_EQ(by_hand.exit_code, 4);

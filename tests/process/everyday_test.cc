@@ -54,12 +54,12 @@ void check_paths(const Cluster& cluster) {
   check_fails(cluster, {"ls", "/photos/*.gif"}, 3, "/photos/*.gif");
   check_fails(cluster, {"stat", "/photos/a.jpg/"}, 4, "leave out the slash");
   check_fails(cluster, {"rm", "-rf", ""}, 2, "empty");
-  // Of several, those that are right are done, and the worst error counts.
+  // With several paths, the valid ones are processed, and the worst error sets the exit code.
   check_fails(cluster, {"stat", "/none", "/photos", "a/../b"}, 3, "2 of 3 failed");
   CHECK_EQ(cluster.dogfs({"stat", "/none", "/photos", "--json"}).lines().size(), 2u);
 }
 
-// A name may be what would be a pattern otherwise.
+// A file name may contain the special characters of patterns.
 void check_odd_names(const Cluster& cluster) {
   must(cluster, {"mkdir", "/odd"});
   for (const char* name : {"*", "[ab]", "a", "x"})
@@ -72,7 +72,7 @@ void check_odd_names(const Cluster& cluster) {
   must(cluster, {"rm", "/odd"});
 }
 
-// A word is one path, though the library that reads command lines has its own use for some.
+// Each argument is one path, even if the command-line parser gives its characters a meaning.
 void check_whole_words(const Cluster& cluster) {
   const Arguments names{"++", "[a,b]", "[x]", "a", "b", "ls", "x"};
   for (const auto& name : names) CHECK_EQ(cluster.put(name, "of " + name + "\n").exit_code, 0);
@@ -80,7 +80,7 @@ void check_whole_words(const Cluster& cluster) {
   must(cluster, {"rm", "-f", "[a,b]", "[none]"});
   check_out(cluster, {"cat", "a", "b", "ls", "x"}, "of a\nof b\nof ls\nof x\n");
   check_out(cluster, {"find", "--name", "[ab]"}, "/a\n/b\n");
-  // The same for files here, which are named from their directory.
+  // The same holds for local files that are named by relative paths.
   const std::string here = cluster.scratch() / "here";
   std::filesystem::create_directory(here);
   write_file(here + "/x", "kept");
@@ -104,7 +104,7 @@ void check_variables(const Cluster& cluster) {
   };
   CHECK_EQ(with("DOGFS_NAME=chunk-a", {"find", "/photos", "--type", "d"}).out, "/photos\n");
   CHECK_EQ(with("DOGFS_FORCE=true", {"rm", "/none"}).exit_code, 3);
-  // The first release had this one.
+  // The first release supported this variable.
   CHECK(with("DOGFS_LONG=true", {"ls", "/"}).out.find("rs-2-1") != std::string::npos);
 }
 
@@ -124,7 +124,7 @@ void check_many(const Cluster& cluster) {
   must(cluster, {"mkdir", "/old", "/empty"});
   must(cluster, {"mv", "/old", "/empty"});
   check_fails(cluster, {"mv", "/empty", "/notes"}, 4, "dogfs mv /empty /notes/");
-  // But not that of one whose quota or policy would be lost.
+  // But it does not replace a directory whose quota or policy would be lost.
   must(cluster, {"mkdir", "/limited", "/mirrored"});
   must(cluster, {"quota", "/limited", "--entries", "9"});
   must(cluster, {"admin", "policy", "/mirrored", "--block", "1MiB"});
@@ -214,7 +214,7 @@ void check_ends(const Cluster& cluster) {
             "==> /no-end <==\na\n\n==> /log <==\nline 1\n");
 }
 
-// What is appended is seen at once: its length by ls, its bytes by tail -f.
+// Appended data is visible at once: its length to ls, and its bytes to tail -f.
 void check_growing(const Cluster& cluster) {
   const auto append = [&](const std::string& text) {
     CHECK_EQ(cluster.dogfs({"append", "-", "/growing"}, {.input = text}).exit_code, 0);
@@ -237,7 +237,7 @@ void check_growing(const Cluster& cluster) {
   CHECK_EQ(tail.wait().exit_code, 128 + SIGINT);
 }
 
-// Each piece stands under the name of its file.
+// When tail follows two files, it prints each piece under the name of its file.
 void check_growing_both(const Cluster& cluster) {
   const auto append = [&](const std::string& text, const std::string& path) {
     CHECK_EQ(cluster.dogfs({"append", "-", path}, {.input = text}).exit_code, 0);
@@ -261,7 +261,7 @@ void check_growing_both(const Cluster& cluster) {
   CHECK_EQ(tail.wait().exit_code, 128 + SIGINT);
 }
 
-// What was removed is not among what is there, unless it is asked for.
+// Listings omit the trash unless it is asked for.
 void check_trash_apart(const Cluster& cluster) {
   must(cluster, {"mkdir", "-p", "/gone/below"});
   must(cluster, {"rm", "-r", "/gone"});
@@ -272,7 +272,7 @@ void check_trash_apart(const Cluster& cluster) {
     CHECK(cluster.dogfs(all).out.find("below") == std::string::npos);
 }
 
-// A number alone counts seconds. That is asked again of a person whom it would cost something.
+// A bare number means seconds. At a terminal, a value that would purge files needs confirmation.
 void check_trash_time(const Cluster& cluster) {
   const auto at_terminal = [&](const std::string& line) {
     return cluster.dogfs({"-qec", line, "/dev/null"}, {.program = "/usr/bin/script"});
@@ -289,7 +289,7 @@ void check_trash_time(const Cluster& cluster) {
   CHECK_EQ(asked.exit_code, 4);
   CHECK(asked.out.find("Write 1d for days, or 1s if you mean it") != std::string::npos);
   CHECK_EQ(removed(), before);
-  CHECK_EQ(typed("trash 3600").exit_code, 0);  // costs nothing
+  CHECK_EQ(typed("trash 3600").exit_code, 0);  // purges nothing, so needs no confirmation
   const Outcome script = at_terminal(std::string(DOGFS_PROGRAM) + " trash 1 || exit 1; exit 0");
   CHECK_EQ(script.exit_code, 0);
   CHECK(script.out.find("are kept for 1 second; " + std::to_string(before) +
@@ -314,7 +314,7 @@ void check_trash(const Cluster& cluster) {
   check_out(cluster, {"trash", "restore", "/kept/a", "--to", "/kept/before"}, "/kept/before\n");
   check_out(cluster, {"cat", "/kept/before"}, "old");
   check_fails(cluster, {"trash", "restore", "/kept/a"}, 3, "not in the trash");
-  // Of a directory that was removed whole, a part comes back, too.
+  // A part of a directory that was removed as a whole can be restored, too.
   must(cluster, {"rm", "-r", "/kept"});
   check_out(cluster, {"trash", "restore", "/kept/before"}, "/kept/before\n");
   check_out(cluster, {"ls", "/kept"}, "before\n");

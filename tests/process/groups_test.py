@@ -58,7 +58,7 @@ class Partitioned(GroupsCase):
             self.files[new + path.removeprefix(old)] = self.files.pop(path)
 
     def check_files(self) -> None:
-        """The cluster has these files with these bytes, and no others."""
+        """Checks that the cluster has exactly the expected files and bytes."""
         copy = self.cluster.place / "copy"
         shutil.rmtree(copy, ignore_errors=True)
         copy.mkdir()

@@ -1,4 +1,4 @@
-// What people type who are used to cp, aws s3 and hdfs dfs, and trees with odd things in them: a
+// Commands as typed by users of cp, aws s3 and hdfs dfs, and trees with odd things in them: a
 // command does what they mean or refuses, and never acts on other files.
 
 #include <filesystem>

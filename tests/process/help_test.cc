@@ -23,7 +23,7 @@ struct HelpPage {
   std::vector<std::string> examples;
 };
 
-// By the words of the command, as in "dogfs cluster up".
+// Help pages, keyed by the full command, as in "dogfs cluster up".
 using HelpPages = std::map<std::string, HelpPage>;
 
 std::vector<std::string> help_words(const std::string& text, char separator = ' ') {

@@ -1,4 +1,4 @@
-// Local copies of private and read-only directories, made by a user whom modes bind.
+// Local copies of private and read-only directories, made by a user who is subject to file modes.
 
 #include <algorithm>
 #include <csignal>
@@ -58,7 +58,7 @@ class GuardedTree {
     }
   }
 
-  // Modes bind root, too, without this capability.
+  // Drops the capability that lets root ignore file modes.
   std::unique_ptr<Running> start(Arguments arguments) const {
     RunOptions options{.environment = "DOGFS_CLUSTER=" + cluster.directory()};
     if (::geteuid() == 0) {

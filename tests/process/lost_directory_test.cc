@@ -43,7 +43,7 @@ class Three {
     servers_[server] = std::make_unique<Running>(scratch, arguments);
   }
   void kill(int server) { servers_.erase(server); }
-  // Standard error included.
+  // Stops the server and returns its outcome, including standard error.
   Outcome stop(int server) {
     servers_.at(server)->signal(SIGTERM);
     Outcome outcome = servers_.at(server)->wait();
@@ -64,7 +64,7 @@ class Three {
     arguments.insert(arguments.end(), {"--cluster", all()});
     return run(scratch, arguments);
   }
-  // By id, of voters that are heard; waits until that is all three.
+  // Returns the store of each responsive voter, by id. Waits until all three respond.
   std::map<int, std::string> stores() const {
     for (;;) {
       const Outcome group = dogfs({"admin", "group", "--json"});
@@ -77,7 +77,7 @@ class Three {
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
   }
-  // The same, when this server is another member than before.
+  // Like stores(), but waits until `server` has a store other than `former`.
   std::map<int, std::string> stores_without(int server, const std::string& former) const {
     for (;;)
       if (auto now = stores(); now.at(server) != former) return now;

@@ -126,7 +126,7 @@ class Shell:
         self.bash.stdin.flush()
 
     def ask(self, text: str) -> str:
-        """What the last command of this line prints."""
+        """Runs a command line in the shell, and returns the output of its last command."""
         self.tell(f"{text} >&{self.status}")
         if not select.select([self.codes], [], [], PATIENCE)[0]:
             self.bash.kill()
@@ -164,7 +164,7 @@ class Shell:
 def fits(lines: list[str], prints: list[str]) -> bool:
     """Whether lines are as printed in a page, however their columns are spaced."""
     lines = [" ".join(line.split()) for line in lines if line.strip()]
-    reached = {0}  # so many lines may have been consumed
+    reached = {0}  # the possible numbers of lines consumed so far
     for line in filter(None, (" ".join(line.split()) for line in prints)):
         if line == "...":
             reached = set(range(min(reached, default=len(lines) + 1), len(lines) + 1))
@@ -257,7 +257,7 @@ class Vocabulary:
 
     def check_dogfs(self, words: list[str]) -> None:
         commands: tuple[str, ...] = ()
-        if "COMMAND" in words:  # any
+        if "COMMAND" in words:  # a placeholder for any command
             return
         for number, word in enumerate(words):
             below = self.commands(*commands)
@@ -292,13 +292,13 @@ class Vocabulary:
         if not named:
             raise AssertionError("it names no service of DogFS")
         for name in named:
-            unit = "".join(name.partition("@")[:2])  # of an instance, its template
+            unit = "".join(name.partition("@")[:2])  # an instance maps to its template
             unit += "" if unit.endswith(".timer") else ".service"
             if not (SOURCE / "tools/package" / unit).is_file():
                 raise AssertionError(f"there is no service {name}")
 
     def check(self, text: str) -> None:
-        """One command line; what it pipes into others is theirs."""
+        """Checks the commands and options of one command line, part by part."""
         for part in re.split(r"\s(?:\||&&)\s", text):
             words = shlex.split(part, comments=True)
             while words and re.match(r"[A-Z_]+=|export$", words[0]):

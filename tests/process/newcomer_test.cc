@@ -1,4 +1,4 @@
-// Metadata servers that were started a moment ago, and commands that speak of them.
+// Metadata servers that were started a moment ago, and commands that refer to them.
 
 #include <memory>
 #include <set>
@@ -70,7 +70,7 @@ TEST_CASE(
   CHECK((voters(cluster) == std::set<std::string>{"meta-1", "meta-4", "meta-5"}));
 
   REQUIRE_EQ(cluster.dogfs({"admin", "transfer", "meta-4"}).exit_code, 0);
-  fourth.reset();  // the leader
+  fourth.reset();  // stops the leader
   for (const Arguments& command : {Arguments{"admin", "replace", "meta-1", address(4)},
                                    Arguments{"admin", "init", address(4)}}) {
     const Outcome nobody = cluster.dogfs(command);

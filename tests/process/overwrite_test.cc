@@ -1,4 +1,4 @@
-// What stays of a file that a command replaces, and of the files around it.
+// Tests which attributes and neighbouring files survive when a command replaces a file.
 
 #include <filesystem>
 

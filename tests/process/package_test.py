@@ -67,7 +67,7 @@ def install_debian(root, package):
     """A minimal system, and the libraries that the package depends on."""
     needed = run("dpkg-deb", "--field", package, "Depends")
     names = {re.sub(r"[ (|].*", "", name) for name in needed.strip().split(", ")}
-    # Some names are of no package, but of what one provides; what was built here has them all.
+    # Some dependencies are virtual packages. The build machine has a provider for each.
     installed = run("dpkg-query", "--show", "--showformat", "${Package}, ${Provides}\\n")
     packages = [line.split(", ") for line in re.sub(r" \([^)]*\)", "", installed).splitlines()]
     real = {package for package, *provided in packages if names & {package, *provided}}
@@ -76,7 +76,7 @@ def install_debian(root, package):
 
 
 def child_of(process):
-    """Of a program that goes on in a process of its own, in the machine."""
+    """Returns the pid of the child that the process has started inside the test machine."""
     return int(pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text())
 
 
@@ -110,7 +110,7 @@ class Machine:
         return self.root / path.lstrip("/")
 
     def start_unit(self, name, **settings):
-        """What systemd does of a unit. Settings stand in for an edited configuration."""
+        """Starts a unit as systemd would. `settings` stand in for an edited configuration."""
         template, at, instance = name.partition("@")
         text = self.file(f"/lib/systemd/system/{template}{at}.service").read_text()
         for specifier, value in (("%i", instance), ("%H", "hosta.example"), ("%l", "hosta")):
@@ -219,7 +219,7 @@ class Package(unittest.TestCase):
         self.machine.run("cmp", "/usr/bin/dpkg", "/tmp/after-upgrade")
         self.stop(servers)
 
-        # Who removes the program has not said that its files may go.
+        # Removing the package must not delete the stored data.
         self.assertIn("the data in /var/lib/dogfs", self.machine.run("dpkg", "--purge", "dogfs"))
         self.install(self.package)
         self.start_cluster()

@@ -1,5 +1,5 @@
-// Chunk servers that are lost: their shards are made anew with no command typed, and `dogfs status`
-// is never green before that.
+// Chunk servers that are lost: their shards are rebuilt automatically, and `dogfs status` never
+// reports health before that.
 
 #include <filesystem>
 #include <map>
@@ -34,7 +34,7 @@ void check_all(const Cluster& cluster, const Stored& stored) {
   }
 }
 
-// Two more may go, as if nothing had happened.
+// After the repair, the data survives the loss of two more servers.
 void check_without_two(const Cluster& cluster, const Stored& stored) {
   cluster.kill("chunk-3");
   cluster.kill("chunk-4");
@@ -88,7 +88,7 @@ TEST_CASE("all chunk servers are wiped one after the other, each once ok-to-stop
         comes_true([&] { return cluster.dogfs({"admin", "ok-to-stop", server}).exit_code == 0; }));
     lose(cluster, server);
     CHECK_EQ(cluster.control({"start", server, "--replace-lost"}).exit_code, 0);
-    // Only repair goes on, so what is missing afterwards was missing when status was green.
+    // Only repair is running, so a shard that is missing now was missing when status said healthy.
     if (cluster.dogfs({"status"}).out.contains("\nhealthy\n"))
       CHECK_FALSE(cluster.dogfs({"why", "/*"}).out.contains("missing"));
   }
@@ -120,16 +120,16 @@ TEST_CASE("a chunk server is emptied, and then removed") {
   CHECK_EQ(admin({"ok-to-stop", "chunk-1", "chunk-2", "chunk-3"}).exit_code, 4);
   CHECK_EQ(admin({"ok-to-stop", "chunk-2"}).exit_code, 0);
   CHECK_EQ(admin({"drain", "chunk-1", "chunk-2"}).exit_code, 4);  // four are needed
-  CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);            // it has shards
+  CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);            // the server still has shards
   CHECK_EQ(admin({"remove", "chunk-2", "--dry-run"}).exit_code, 4);
-  CHECK_EQ(admin({"remove", "chunk-2", "--lost", "--dry-run"}).exit_code, 4);  // it runs
+  CHECK_EQ(admin({"remove", "chunk-2", "--lost", "--dry-run"}).exit_code, 4);  // still running
   CHECK_EQ(admin({"drain", "chunk-2", "--plan"}).exit_code, 0);
   const Outcome drained = admin({"drain", "chunk-2"});
   CAPTURE(drained.err);
   CHECK_EQ(drained.exit_code, 0);
   CHECK(cluster.dogfs({"status"}).out.contains("drain    chunk-2"));
   CHECK_EQ(cluster.control({"up"}).exit_code, 0);
-  CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);  // it runs
+  CHECK_EQ(admin({"remove", "chunk-2"}).exit_code, 4);  // the server is still running
   cluster.kill("chunk-2");
   CHECK(comes_true([&] { return admin({"remove", "chunk-2"}).exit_code == 0; }));
   CHECK(cluster.control({"status"}).out.contains("chunk-2 is down: the cluster does without it"));

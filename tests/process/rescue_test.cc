@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// What is in the files of a directory, by name.
+// Returns the contents of a directory's files, by name.
 std::map<std::string, std::string> contents_of(const fs::path& directory) {
   std::map<std::string, std::string> contents;
   for (const auto& entry : fs::directory_iterator(directory))

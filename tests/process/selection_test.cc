@@ -46,7 +46,7 @@ class Selecting {
   std::string files(const std::string& top) const {
     return ends(0, {"find", top, "--type", "f"}).out;
   }
-  // Both streams, as a terminal gets them.
+  // Runs the command on a terminal, and returns its standard output and error together.
   std::string on_terminal(const std::string& words) const {
     return cluster
         .dogfs({"-qec", std::string(DOGFS_PROGRAM) + " " + words, "/dev/null"},
@@ -109,7 +109,7 @@ TEST_CASE("no walk and no pattern takes the cluster's bookkeeping for files") {
   for (const std::string& record : records) CHECK_EQ(s.ends(0, {"cat", record}).out, "stored");
   s.ends(0, {"sync", "dogfs:/", s.here, "--delete"});
   CHECK_EQ(read_file(s.here + "/.users/keys/k"), "local");
-  s.ends(0, {"rm", "-r", versions});  // named, so meant
+  s.ends(0, {"rm", "-r", versions});  // an explicitly named reserved path is accepted
 }
 
 TEST_CASE("put, get, cp and rm take only the files that the filters select") {

@@ -60,10 +60,11 @@ TEST_CASE(
                     "127.0.0.1:1", "--data", scratch / "data"},
                    {.environment = "NOTIFY_SOCKET=" + (scratch / "notify"), .closed = {0, 1, 2}});
     CHECK_EQ(keeper.next(), "READY=1");
-    while (!fs::exists(scratch / "data/identity")) ::sched_yield();  // it has founded its cluster
+    while (!fs::exists(scratch / "data/identity")) ::sched_yield();  // until the cluster is created
     server.signal(signal);
     std::string said = keeper.next();
-    if (said == "READY=1") said = keeper.next();  // it waited at its entrance, and then serves
+    // Ready once while joining, and again when serving.
+    if (said == "READY=1") said = keeper.next();
     CHECK_EQ(said, "STOPPING=1");
     CHECK_EQ(server.wait().exit_code, 0);
   }
@@ -115,9 +116,9 @@ TEST_CASE("a cluster whose servers run on is not called down") {
 }
 
 TEST_CASE("a user who may not stop the servers is told so" *
-          doctest::skip(::geteuid() != 0)) {  // it takes another user
+          doctest::skip(::geteuid() != 0)) {  // switching users needs root
   const Cluster cluster({"--meta", "1", "--chunk", "1", "--policy", "rep-1"});
-  // Where anybody may run it.
+  // Copies the program to a place where any user may run it.
   const std::string program = cluster.scratch() / "dogfs";
   fs::copy_file(DOGFS_PROGRAM, program);
   fs::permissions(cluster.scratch().path(), fs::perms(0755));
@@ -132,7 +133,7 @@ TEST_CASE("a user who may not stop the servers is told so" *
 }
 
 TEST_CASE("a server whose data belongs to another user says whose it is" *
-          doctest::skip(::geteuid() != 0)) {  // it takes another user
+          doctest::skip(::geteuid() != 0)) {  // switching users needs root
   const Cluster cluster({"--meta", "1", "--chunk", "1", "--policy", "rep-1"});
   cluster.kill("chunk-1");
   const std::string program = cluster.scratch() / "dogfs";

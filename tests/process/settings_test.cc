@@ -43,7 +43,7 @@ struct SettingSlip {
   std::string from, to, said;
 };
 
-// What a chunk server prints until it has made its data directory its own.
+// Returns a chunk server's output up to the point where it has initialised its data directory.
 std::string log_until_ready(const Cluster& cluster, const Arguments& words,
                             const std::string& variable, const fs::path& data) {
   Running server(cluster.scratch(), words, {.environment = variable});

@@ -16,7 +16,7 @@ namespace {
 
 using nlohmann::json;
 
-// As each server is shown, when it is so that `silent` alone does not answer.
+// Returns each server's row, once `silent` is the only server shown as unresponsive.
 std::vector<json> disks_without(const Cluster& cluster, const std::string& silent) {
   std::vector<json> rows;
   REQUIRE(comes_true([&] {
@@ -53,7 +53,7 @@ TEST_CASE("a dead chunk server is shown as such, and its space is not counted") 
   CHECK(text.find("chunk-2") != std::string::npos);
   CHECK(text.find("nothing fits: rs-2-1 needs 3 servers, and 2 are live") != std::string::npos);
 
-  // A leader that never heard of it.
+  // A restarted leader has never heard from the dead server.
   cluster.kill("meta-1");
   CHECK_EQ(cluster.control({"start", "meta-1"}).exit_code, 0);
   CHECK_EQ(disks_without(cluster, "chunk-2").size(), 3);

@@ -1,4 +1,4 @@
-// Scenarios of the simulator, done to real servers.
+// Runs the simulator's scenarios against real servers.
 
 #include <algorithm>
 #include <filesystem>
@@ -15,7 +15,7 @@ namespace {
 
 using nlohmann::json;
 
-// What a user is told who may not make network namespaces.
+// The exit code for a user who may not create network namespaces.
 constexpr int kDenied = 5;
 
 json scenario(json faults, json expect) {
@@ -79,7 +79,7 @@ TEST_CASE("real servers keep their promises while a scenario is done to them") {
   CHECK_GE(result.at("figures").at("elections"), 2);  // the leader was cut off
   CHECK_GE(result.at("figures").at("operations.done"), 50);
   CHECK_GE(result.at("figures").at("final_files_checked"), 1);
-  CHECK_EQ(result.at("left_out").size(), 1);  // the clock
+  CHECK_EQ(result.at("left_out").size(), 1);  // the clock fault is skipped
   CHECK_FALSE(left_behind(scratch));
 }
 
@@ -154,7 +154,7 @@ TEST_CASE("real hosts get the links of a named network, and a client's port drop
   const json result = staged.lines().back();
   CHECK_GT(result.at("figures").value("mtu.effect", 0), 0);
   CHECK_LE(result.at("figures").at("client_operations"), 60);  // each needs 80 ms or more
-  CHECK_EQ(result.at("left_out").size(), 1);                   // the names
+  CHECK_EQ(result.at("left_out").size(), 1);                   // the name server fault is skipped
 }
 
 TEST_CASE("real clients are cut off with their site, again and again") {
@@ -192,7 +192,7 @@ TEST_CASE("what a scenario expects of real servers and does not get is said") {
   REQUIRE_EQ(staged.exit_code, 1);
   const json result = staged.lines().back();
   CHECK_EQ(result.at("violations").at(0).at("oracle"), "liveness");
-  CHECK(left_behind(scratch));  // for who wants to know why
+  CHECK(left_behind(scratch));  // the files are kept for diagnosis
 }
 
 }  // namespace

@@ -1,5 +1,4 @@
-// Whole directories, several files and patterns, both ways, and what goes along
-// with the bytes.
+// Uploads and downloads of directories, several files and patterns, with their attributes.
 
 #include <filesystem>
 
@@ -15,7 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// What is below a directory: names with their modes, times and bytes.
+// Returns every name below a directory, with its mode, time and bytes.
 std::map<std::string, std::string> shape(const fs::path& top, bool with_times = true) {
   std::map<std::string, std::string> out;
   for (const auto& entry : fs::recursive_directory_iterator(top)) {
@@ -80,7 +79,7 @@ TEST_CASE("a directory goes there and back with all that is in it") {
   trees.must({"sync", trees.here / "tree", "dogfs:/synced"});
   trees.must({"sync", "dogfs:/synced", trees.here / "synced"});
   is_same_top("synced");
-  // As cp: into a directory that is there.
+  // Like cp, copies into the target if it is an existing directory.
   trees.must({"put", "-r", trees.here / "tree", "/tree"});
   CHECK_EQ(trees.stat("/tree/tree/secret").at("bytes"), 1);
   trees.must({"get", "-r", "/tree/tree", trees.here / "back"});
@@ -151,7 +150,7 @@ TEST_CASE("a command never overwrites what it has just made") {
     CAPTURE(path);
     CHECK_EQ(trees.must({"cat", path}).out, bytes);
   };
-  // Directories of one name are joined.
+  // Directories with the same name are merged.
   trees.must({"mkdir", "/logs", "/in", "/copied", "/moved"});
   trees.must({"put", "-r", here + "a", here + "b", "/logs"});
   refused(
@@ -170,7 +169,7 @@ TEST_CASE("a command never overwrites what it has just made") {
   refused({"mv", "/logs/*/app.log", "/moved"});
   holds("/moved/app.log", "log of a");
   holds("/logs/b/app.log", "log of b");
-  // What an earlier command made is replaced, and one that failed has made nothing.
+  // Files from an earlier command are replaced, and a failed command creates nothing.
   trees.must({"put", here + "b/app.log", here + "b/ph/1", "/in"});
   holds("/in/app.log", "log of b");
   CHECK_EQ(trees.cluster.dogfs({"cp", "/none/app.log", "/logs/b/app.log", "/copied"}).exit_code, 3);
@@ -257,7 +256,7 @@ TEST_CASE(
   CHECK_EQ(trees.stat("/tree/below/8").at("bytes"), 56);
   CHECK_EQ(sync({"--delete"}).at("removals"), 2);
   CHECK_EQ(trees.cluster.dogfs({"stat", "/tree/below/8"}).exit_code, 3);
-  // Bytes that changed behind the back of the clock.
+  // The bytes change, but the modification time stays the same.
   const auto time = fs::last_write_time(tree / "below/9");
   write_file(tree / "below/9", noise(63, 5));
   fs::last_write_time(tree / "below/9", time);
@@ -323,7 +322,7 @@ TEST_CASE("an empty directory, as of a disk that is not mounted, empties no othe
   CHECK_EQ(trees.cluster.dogfs({"sync", "dogfs:/a", "dogfs:/b"}).exit_code, 2);
 }
 
-// In each, x is a file on one side and a directory on the other, and so is y.
+// Two trees in which x and y are each a file on one side and a directory on the other.
 struct Crossed {
   const Trees trees;
   const fs::path here = trees.here / "here";
@@ -346,7 +345,7 @@ TEST_CASE("sync removes what is in the way once the other has come, and not befo
   const Trees& trees = crossed.trees;
   const Arguments up{"sync", crossed.here, "dogfs:/there", "--delete"};
   const Arguments down{"sync", "dogfs:/there", crossed.here, "--delete"};
-  // A file that cannot be stored: its name is none that the cluster takes.
+  // A file that cannot be stored, because the cluster rejects its name.
   const fs::path bad = crossed.here / "x/below/\xff";
   write_file(bad, "x");
   const Outcome failed = trees.cluster.dogfs(up);
@@ -355,7 +354,7 @@ TEST_CASE("sync removes what is in the way once the other has come, and not befo
   CHECK_EQ(crossed.cat("/there/x"), "old");
   CHECK_EQ(crossed.cat("/there/y/below/1"), "old");
 
-  // Nor does a dry run speak of what would not be done.
+  // A dry run does not list a removal that would not happen, either.
   Arguments dry = up;
   dry.emplace_back("--dry-run");
   const Outcome told = trees.cluster.dogfs(dry);

@@ -23,7 +23,7 @@ namespace {
 using Headers = std::vector<http::Header>;
 
 struct Key {
-  std::string id;  // empty: nobody signs
+  std::string id;  // empty for an anonymous request
   std::string secret;
 };
 
@@ -31,7 +31,7 @@ Key key_of(const nlohmann::json& row) { return {row.at("access_key"), row.at("se
 
 struct Answer {
   int status = 0;
-  std::string text;  // with its headers
+  std::string text;  // the whole response, including headers
   bool has(const std::string& part) const { return text.find(part) != std::string::npos; }
 };
 
@@ -63,7 +63,7 @@ class Gateway {
   }
   Key root() const { return key_of(nlohmann::json::parse(read_file(home_ + "root-key.json"))); }
 
-  // `target`: "/bucket/key?acl"
+  // Sends a request signed with `key`. `target` looks like "/bucket/key?acl".
   Answer ask(const Key& key, const std::string& method, const std::string& target,
              const std::string& body = "", const Headers& more = {}) const {
     const size_t question = std::min(target.find('?'), target.size());
@@ -125,7 +125,7 @@ Key new_user(const Cluster& cluster, const std::string& name, const std::string&
   return key_of(made.lines().at(0));
 }
 
-// What gateways know counts for a second.
+// Gateways cache users and policies for a second.
 void wait_for_gateway() { std::this_thread::sleep_for(std::chrono::milliseconds(1100)); }
 
 std::string bucket_policy(const std::string& who, const std::string& action,
@@ -176,7 +176,7 @@ TEST_CASE("a user may do what its policies allow, and all with its own buckets")
   CHECK_EQ(gateway.ask(root, "GET", "/common/a").status, 200);
   CHECK_EQ(gateway.ask({reader.id, alice.secret}, "GET", "/common/a").status, 403);
 
-  // Nothing of what the cluster keeps gives the secret away.
+  // The cluster's stored data must not contain the secret key.
   const std::string kept = cluster.directory() + "/meta-1/data";
   CHECK(lies_in_files(kept, alice.id));
   CHECK_FALSE(lies_in_files(kept, alice.secret));

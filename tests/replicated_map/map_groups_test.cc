@@ -9,7 +9,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// The simulated world has one thread: nothing for that sanitizer to find.
+// The simulation has one thread, so ThreadSanitizer has nothing to find.
 #if defined(__has_feature) && __has_feature(thread_sanitizer)
 constexpr bool kSkipGroups = true;
 #else
@@ -52,7 +52,7 @@ Found miss_a_split() {
   return cluster.watch.violations().kept();
 }
 
-// No snapshot comes by the size of the log, so a leader's snapshot is older than a tombstone.
+// The log never grows enough to trigger a snapshot, so a leader's snapshot predates a tombstone.
 MapClusterOptions moving_options(uint64_t seed) {
   return {.seed = seed, .snapshot_after_bytes = limits::kMiB, .splits = true};
 }
@@ -70,7 +70,7 @@ bool move_back(MapCluster& cluster) {
   return cluster.run_until([&] { return cluster.all_vote_everywhere(); }, 15s);
 }
 
-// How many states server 3 drops when it has returned, is cut off, and hears only old news.
+// How many states server 3 drops when it has returned, is cut off, and hears only stale reports.
 size_t dropped_by_old_news() {
   MapCluster cluster(moving_options(1));
   move_away(cluster);

@@ -66,7 +66,7 @@ class MapState::RestoringRows final : public Restoring {
 };
 
 MapState::MapState(Keys keys) {
-  if (keys == Keys::kAll) rows_.end = "~";  // behind all keys of the tests
+  if (keys == Keys::kAll) rows_.end = "~";  // sorts after all keys of the tests
 }
 
 Buffer MapState::split_command(std::string_view key, GroupId group, uint32_t padding) {

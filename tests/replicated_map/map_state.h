@@ -49,7 +49,7 @@ class MapState final : public ReplicatedState {
   Rows rows_;
   uint32_t padding_ = 0;
   std::optional<Split> split_;
-  std::optional<GroupId> unconfirmed_;  // no snapshot is taken meanwhile, so none holds it
+  std::optional<GroupId> unconfirmed_;  // not in snapshots: none is taken while it is set
 };
 
 }  // namespace dogfs::nodes

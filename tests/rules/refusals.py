@@ -8,7 +8,7 @@ MANUAL = (ROOT / "tools/manual/rules.md").read_text().partition("## Refusals")[2
 
 
 def rows_for(cell, step):
-    """Names each row that applies by words of its text."""
+    """Returns a phrase from each row of the manual's table of refusals that applies to the step."""
     encrypted = isinstance(cell.setting, settings.Encryption)
     quota = isinstance(cell.setting, settings.Quota)
     grows = step in (steps.append, steps.mount_append, steps.concatenate)

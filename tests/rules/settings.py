@@ -13,8 +13,8 @@ from interfaces import Refused
 
 
 class Setting:
-    size = 20_000  # of a written file: too large to be inline
-    options = ()  # of `dogfs admin policy`
+    size = 20_000  # the size of a written file: too large to be inline
+    options = ()  # options for `dogfs admin policy`
     bucket_headers = {}
     keeps_versions = False
 
@@ -126,7 +126,7 @@ class Versions(Setting):
                b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
 
     def versions_of(self, cell):
-        """Oldest first."""
+        """Returns the versions of the cell's file, oldest first."""
         key = cell.path.removeprefix(self.bucket + "/")
         listed = self.via.s3("GET", f"{self.bucket}?versions&prefix={key}").body.decode()
         return [f"{cell.path}?versionId={version}"

@@ -32,7 +32,7 @@ class Cell:
         self.path = self.directory + "/file"
         self.mounted = self.via.mounted(self.path)
         self.new_data = setting.new_data
-        self.history = []  # of the file's contents
+        self.history = []  # the file's successive contents
         self.done = []  # the steps that succeeded
         self.etags = {}
         self.was_refused = False

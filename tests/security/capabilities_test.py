@@ -11,7 +11,7 @@ import unittest
 from secure_cluster import PATIENCE, PROGRAM, SecureCase, eventually
 
 PROBE = sys.argv.pop(1)
-# What each forbidden request of tests/security/probe is told.
+# The expected error for each forbidden request of tests/security/probe.
 REFUSALS = {
     "no_capability": "has no capability",
     "capability_of_other_client": "given to another client",

@@ -53,14 +53,14 @@ class Https(SecureCase):
         return server, dataclasses.replace(self.cluster.s3(), host=host, tls=trust)
 
     def authority(self) -> ssl.SSLContext:
-        """Trusts only the newest."""
+        """Returns a TLS context that trusts only the newest certificate authority."""
         pem = self.cluster.dogfs("admin", "authority", "pem").decode()
         trust = ssl.create_default_context(cadata=re.split(r"(?<=\n)(?=-----BEGIN)", pem)[0])
         trust.verify_flags |= ssl.VERIFY_X509_STRICT
         return trust
 
     def certificate(self, begins: int, ends: int) -> str:
-        """For key.pem, with dates in seconds since 1970."""
+        """Creates a certificate for key.pem. The dates are in seconds since 1970."""
         place = self.cluster.place
         (place / "index").write_text("")
         (place / "ca.conf").write_text(AUTHORITY)

@@ -95,7 +95,7 @@ class Machine:
                               timeout=PATIENCE)
 
     def dogfs(self, *words: object, **options: typing.Any) -> bytes:
-        """What a command prints that has to succeed."""
+        """Runs a dogfs command that must succeed, and returns its output."""
         done = self.run(*words, **options)
         assert done.returncode == 0, f"{words}: {done.returncode}: {done.stdout + done.stderr!r}"
         return done.stdout
@@ -148,7 +148,7 @@ class LocalCluster(Machine):
         return said.decode().strip()
 
     def s3(self, key: Key | None = None) -> Signer:
-        """A client of its gateway; with the root key, unless another key is given."""
+        """Returns an S3 client of the gateway that signs with `key`, by default the root key."""
         key = key or self.root()
         address = (self.directory / "gateway/address").read_text().strip()
         return Signer(address, key.access_key, key.secret_key)
@@ -161,7 +161,7 @@ class LocalCluster(Machine):
 
 class MachineCase(unittest.TestCase):
     def machine(self) -> Machine:
-        """Of somebody who has no profile."""
+        """Returns a new machine for a user who has no profile."""
         machine = Machine()
         self.addCleanup(machine.close)
         return machine

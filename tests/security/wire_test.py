@@ -1,5 +1,5 @@
-"""What the ports of a secure cluster show and stand: its traffic, other kinds of TLS, and
-handshakes that never end.
+"""The ports of a secure cluster: what their traffic reveals, and how they handle other kinds of TLS
+and handshakes that never end.
 
     python3 tests/security/wire_test.py PROGRAM
 

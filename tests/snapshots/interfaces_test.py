@@ -126,7 +126,7 @@ class Snapshots(MachineCase):
         self.assertEqual(described(self.via.mounted("/strong")), described(top))
 
     def test_a_diff_has_every_hard_link(self):
-        """ceph 70953."""
+        """The situation of Ceph's bug report 70953."""
         top = self.via.mounted(self.path)
         for name in "a/file", "gone", "same":
             self.put(name)
@@ -265,7 +265,7 @@ class Snapshots(MachineCase):
 
 class Servers(MachineCase):
     def test_schedules_outlive_a_restart(self):
-        """ceph 45115."""
+        """The situation of Ceph's bug report 45115."""
         cluster = self.new_cluster(*SMALL)
 
         def scheduled():
@@ -285,7 +285,7 @@ class Servers(MachineCase):
         eventually(lambda: not cluster.rows("snapshot", "schedule")[0]["failure"], "a success")
 
     def test_fsck_names_snapshot_and_path(self):
-        """HDFS-9231."""
+        """The situation of the bug report HDFS-9231."""
         cluster = MountedCluster()
         self.addCleanup(cluster.close)
         cluster.up("--meta", 1, "--chunk", 3, "--policy", "rs-2-1")

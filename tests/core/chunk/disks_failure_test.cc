@@ -71,7 +71,7 @@ TEST_CASE("a disk that hangs fails like one that errs, and holds up no other mea
       children.spawn(end_when_failed(disks, ended));
       model.hang_below("1");
       bool over = false;
-      // Some of these are drawn for the disk that hangs, and wait until it is given up.
+      // Some of these puts go to the hung disk, and wait until that disk is declared failed.
       children.spawn([](Disks& all, bool& done) -> Task<> {
         co_await put_blocks(all, 100, 140);
         done = true;
@@ -91,7 +91,7 @@ TEST_CASE("a disk that hangs fails like one that errs, and holds up no other mea
     });
   });
   CHECK_EQ(ended, "runs");
-  // It hangs on. The server starts all the same, without it.
+  // The disk still hangs. The server starts anyway, without it.
   world.run({"0", "1"}, [&](Env&, Disks& disks, OwnDisks&) -> Task<> {
     CHECK(disks.failed(1));
     CHECK_GT(disks.shard_count(), 50u);
@@ -115,7 +115,7 @@ TEST_CASE("a disk that hangs fails although nobody waits for it for long") {
       for (uint64_t block = 1; block <= 20; ++block)
         if (!co_await within(env, 3s, put(disks, shard(block), kShape, kBlock))) ++unanswered;
       CHECK_GE(unanswered, 1);
-      CHECK_LE(unanswered, 2);  // then others get what is new
+      CHECK_LE(unanswered, 2);  // after that, new shards go to the other disks
       co_await env.sleep(30s);
       CHECK(disks.failed(1));
     });
@@ -129,7 +129,7 @@ TEST_CASE("a disk with very much to do is slow, and has not failed") {
     std::string ended = "runs";
     co_await nursery(env, [&](Nursery& children) -> Task<> {
       children.spawn(end_when_failed(disks, ended));
-      // A sync takes seconds, and many wait for theirs.
+      // A sync takes seconds, and many puts wait for their syncs.
       world.world.host().disk_model().set_slow_factor(10'000);
       for (uint64_t i = 0; i < 30; ++i) children.spawn(put_blocks(disks, 1000 + i, 1001 + i));
       co_await env.sleep(10min);
@@ -183,7 +183,7 @@ TEST_CASE("append logs are found on a disk that errs a few times while they are 
       CHECK_EQ(code_of(co_await (*logs)->find_or_create(origin, 1)), "ok");
     });
   });
-  // One that errs for longer is asked on, and nobody hears meanwhile that it has no such log.
+  // A disk that fails for longer is retried, and the log is not reported as missing meanwhile.
   two.run({"0", "1"}, [&](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
     const ShardName& name = origin.identity.name;
     const auto files = two.world.host().disk_image().files();

@@ -29,7 +29,7 @@ TEST_CASE("a server that lost a directory is the same server with what is left")
     co_await disks.remove(shard(100));
   };
   world.run({"0", "1", "2"}, look);
-  world.run({"0", "1", "2"}, look);  // not by itself, however often it starts
+  world.run({"0", "1", "2"}, look);  // restarts alone never change the result
   const auto replaced = [&](Env&, Disks& disks, OwnDisks&) -> Task<> {
     CHECK_EQ(disks.failures(), 0u);
     CHECK_EQ(disks.shard_count(), left);
@@ -73,13 +73,13 @@ TEST_CASE("a new directory is taken in while none is missing") {
     co_await put_blocks(disks, 41, 81);
     CHECK_GT(disks.store(1)->shard_count(), 5u);
   });
-  // The first one, of old, knows of it.
+  // The original first directory has recorded the added directory, so its loss is noticed.
   world.lose("1");
   world.run({"0", "1"}, [](Env&, Disks& disks, OwnDisks&) -> Task<> {
     CHECK(disks.failed(1));
     co_return;
   });
-  // Nor is the place of one that is not given taken by another.
+  // Nor does another directory take the place of a directory that is left out.
   world.run({"0", "2"}, [](Env&, Disks& disks, OwnDisks&) -> Task<> {
     CHECK(disks.failed(1));
     co_return;
@@ -113,7 +113,7 @@ TEST_CASE("a directory whose identity cannot be read has failed; alone it is nob
   const auto nothing = [](Env&, Disks&, OwnDisks&) -> Task<> { co_return; };
   world.run({"1"}, nothing);
   CHECK_EQ(world.opened, "corrupt");
-  // It may be a server that is known: no blank directory beside it makes it a new one.
+  // The directory may belong to a known server, so an empty one beside it makes no new server.
   world.run({"1", "5"}, nothing);
   CHECK_EQ(world.opened, "corrupt");
 }

@@ -30,7 +30,7 @@ std::string code_of(const auto& result) {
   return std::string(result ? "ok" : code_name(result.error().code));
 }
 
-// A disk of a size of its own, some of whose operations fail.
+// A disk with its own free space, whose operations can be made to fail.
 class OwnDisk final : public Disk {
  public:
   OwnDisk(Disk& under, uint64_t free_bytes) : free_bytes(free_bytes), watched_(under, watch) {}
@@ -55,7 +55,7 @@ class OwnDisk final : public Disk {
     co_return Space{free_bytes * 2, free_bytes, free_files, device};
   }
   void abandon(const std::string& directory) override { watched_.abandon(directory); }
-  // Every operation, from now on.
+  // Makes every later operation fail with `code`.
   void fail(Code code) {
     watch.decide = [code](uint64_t, Act) { return DiskWatch::Fault{{code, "it is broken"}}; };
   }
@@ -69,23 +69,23 @@ class OwnDisk final : public Disk {
   WatchedDisk watched_;
 };
 
-// So many disks on one host, which keep their bytes from one run of a script to the next.
+// Several disks on one host, which keep their bytes from one run of a script to the next.
 class DisksWorld {
  public:
   using Script = std::function<Task<>(Env&, Disks&, std::vector<std::unique_ptr<OwnDisk>>&)>;
 
-  // The directories "0", "1", ... are given; those of a new server are formatted.
+  // Runs `script` on the given directories ("0", "1", ...). A new server formats them first.
   void run(std::vector<std::string> directories, Script script, bool replace_lost = false,
            ClusterId cluster = kCluster) {
     world.run([&](Env& env) { return main(env, directories, script, replace_lost, cluster); });
   }
-  // The whole directory is gone.
+  // Deletes every file in the directory, as if its disk were lost.
   void lose(const std::string& directory) {
     auto& image = world.host().disk_image();
     for (const auto& file : image.files())
       if (file.starts_with(directory + "/")) CHECK(image.remove(file));
   }
-  std::string opened;  // how open() ended
+  std::string opened;  // the result of open(): "ok" or an error code's name
 
   StoreWorld world;
 
@@ -121,7 +121,7 @@ inline Task<> put_blocks(Disks& disks, uint64_t from, uint64_t to) {
   }
 }
 
-// The others are out of reach while a directory is away, and not here when none is.
+// Counts correct shards. The rest must fail with "io" if a directory is down, else "not_found".
 inline Task<uint64_t> count_right(Disks& disks, uint64_t to) {
   const bool away = disks.failures() > 0 || !disks.missing().empty();
   uint64_t right = 0;
@@ -144,7 +144,7 @@ inline Task<> end_when_failed(Disks& disks, std::string& ended) {
   ended = code_of(co_await disks.run());
 }
 
-// Runs the script while the disks are watched.
+// Wraps `script` so that Disks::run() monitors the disks meanwhile.
 inline DisksWorld::Script while_watched(DisksWorld::Script script) {
   return [script](Env& env, Disks& disks, OwnDisks& own) -> Task<> {
     std::string ended = "runs";

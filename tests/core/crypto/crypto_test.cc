@@ -1,4 +1,4 @@
-// The wrappers against published vectors, and against every changed bit.
+// Tests the crypto wrappers against published vectors, and against every changed bit.
 #include "core/crypto/aead.h"
 #include "core/crypto/mac.h"
 #include "core/crypto/sealing.h"

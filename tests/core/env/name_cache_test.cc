@@ -21,7 +21,7 @@ class CachedName {
     host.boot();
     world.run_for(1s);
   }
-  // The first address or the error. A minute passes afterwards.
+  // Resolves the name, and returns the first address or the error. A minute passes afterwards.
   std::string find(Duration limit = 30s) {
     limit_ = limit;
     world.run_for(1min);

@@ -1,4 +1,4 @@
-// Forms as browsers and scripts send them, cut anywhere.
+// Forms as browsers and scripts send them, split at any byte.
 #include "core/http/form_reader.h"
 
 #include <vector>
@@ -15,7 +15,7 @@ struct Field {
   bool operator==(const Field&) const = default;
 };
 
-// All parts, fed `at_once` bytes at a time; nothing: the form is broken, or does not end.
+// Parses all parts, `at_once` bytes at a time. Returns nothing for a broken or unfinished form.
 std::optional<std::vector<Field>> read_form(std::string_view body, size_t at_once) {
   FormReader reader("XX");
   std::vector<Field> out;

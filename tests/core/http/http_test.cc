@@ -1,4 +1,4 @@
-// What HTTP says in headers and addresses, with the examples of its standards.
+// Tests the parsing of HTTP headers and URLs, with the examples of the standards.
 #include "core/http/date.h"
 #include "core/http/etag.h"
 #include "core/http/percent.h"

@@ -78,7 +78,7 @@ TEST_CASE("a repaired shard is where it was rebuilt, and its block at full width
   CHECK_EQ(fs.node(2), repair.shards[0].node);
   CHECK_EQ(fs.row().placement_version, PlacementVersion(2));
   check_sound(fs);
-  // Its answer was lost, and it comes again.
+  // The repair's reply was lost, and the repair is sent again.
   const auto digest = fs.machine.tables().local().tree().digest();
   CHECK_EQ(outcome(fs.lead(repair)), "precondition");
   CHECK_EQ(fs.machine.tables().local().tree().digest(), digest);
@@ -90,9 +90,9 @@ TEST_CASE("a repair is refused when it would break what is promised of a block")
   const auto outcome_of = [&](const CommitRepair& repair) { return outcome(fs.lead(repair)); };
   CHECK_EQ(outcome_of(fs.repair({})), "invalid");
   CHECK_EQ(outcome_of(fs.repair({{.index = 6, .node = free[0], .checksum = 1}})), "invalid");
-  // Other bytes than the shard had.
+  // A rebuilt shard with a different checksum is refused.
   CHECK_EQ(outcome_of(fs.repair({{.index = 1, .node = free[0], .checksum = 1}})), "corrupt");
-  // Two shards on one server.
+  // A repair that puts two shards on one server is refused.
   CHECK_EQ(outcome_of(fs.repair({{.index = 5, .node = fs.node(0), .checksum = 1}})),
            "precondition");
   CHECK_EQ(outcome_of(fs.repair({{.index = 5, .node = free[0], .checksum = 1},
@@ -120,13 +120,13 @@ TEST_CASE("only what no row names may be deleted, and only up to the placement o
   const NodeId old = fs.node(3);
   const NodeId fresh = fs.others()[0];
   CHECK_EQ(fs.strays(old, 3), "none");
-  CHECK_EQ(fs.strays(fresh, 3), "1");  // a repair that is under way has written 2 there
+  CHECK_EQ(fs.strays(fresh, 3), "1");  // an in-flight repair has written placement 2 there
   REQUIRE(fs.lead(fs.repair({{.index = 3, .node = fresh, .checksum = 1003}})));
   CHECK_EQ(fs.strays(fresh, 3), "none");
   CHECK_EQ(fs.strays(old, 3), "2");
   CHECK_EQ(fs.strays(old, 4), "2");
-  CHECK_EQ(fs.strays(old, 3, Generation(2)), "none");  // a conversion may be under way
-  // Back where it was: an order of before is for placements up to 2, and this one is 3.
+  CHECK_EQ(fs.strays(old, 3, Generation(2)), "none");  // a conversion may be in flight
+  // The shard moves back. Earlier deletion orders cover placements up to 2, and this one is 3.
   REQUIRE(fs.lead(fs.repair({{.index = 3, .node = old, .checksum = 1003}})));
   CHECK_EQ(fs.row().placement_version, PlacementVersion(3));
   CHECK_EQ(fs.strays(old, 3), "none");
@@ -147,7 +147,7 @@ TEST_CASE("a shard without a row is nobody's if its block was allocated here and
   const BlockId last = fs.block;
   fs.block = BlockId(last.value + 1);
   CHECK_EQ(fs.strays(node, 0), "none");  // not allocated yet
-  // Of before a forced recovery: its row may be what was lost.
+  // A block from before a forced recovery is kept, since the recovery may have lost its row.
   fs.block = last;
   REQUIRE(fs.lead(RaiseIncarnation{}));
   CHECK_EQ(fs.strays(node, 0), "none");

@@ -1,13 +1,14 @@
 #pragma once
-// Why operations write to several slots, as core/namespace/api/operations/several_slots.def says.
-// Apart from SlotWatch, for that file does not mix with the words of tests.
+// Lists why operations write to several slots, from
+// core/namespace/api/operations/several_slots.def. Separate from SlotWatch, because that file's
+// names clash with those of the tests.
 
 #include <map>
 #include <string>
 
 namespace dogfs::metadata {
 
-// By the name of the operation.
+// Maps each operation's name to its reason for writing to several slots.
 const std::map<std::string, std::string>& slot_reasons();
 
 }  // namespace dogfs::metadata

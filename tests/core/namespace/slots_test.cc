@@ -1,5 +1,5 @@
-// Operations that write to several slots, each of them seen to do so. What writes to several and
-// has no reason is found by every test with a ClusterFixture.
+// Shows that each operation that is declared to write to several slots really does. Every test with
+// a ClusterFixture detects an operation that does so undeclared.
 #include <set>
 #include <string>
 
@@ -19,7 +19,7 @@ void require(const Response& response) {
   REQUIRE_MESSAGE(response.has_value(), (response ? "" : response.error().message));
 }
 
-// A file whose name lies in /b, and all else of it in the slot of /a.
+// Creates a file whose name is in /b, while its other rows are in the slot of /a.
 void put_moved(ClusterFixture& fs) {
   require(fs.put("/a/moved", {100}));
   require(fs.move("/a/moved", "/b/moved"));
@@ -42,7 +42,7 @@ Names with_names_and_contents() {
   return fs.slots.seen();
 }
 
-// What the leader proposes, in lists.
+// Covers the operations that the leader proposes in batches.
 Names with_lists() {
   ClusterFixture fs;
   require(fs.ask(SetTrash{.seconds = 10}));
@@ -81,7 +81,7 @@ Names with_lists() {
   return fs.slots.seen();
 }
 
-// An upload below /v, which knows its blocks by their digests; it has one.
+// Starts a one-block upload below /v, a directory that identifies blocks by their digests.
 UploadStarted upload_known(ClusterFixture& fs, const char* content) {
   const auto started = fs.ask(StartUpload{.path = "/v/a/f", .policy = {}});
   require(started);

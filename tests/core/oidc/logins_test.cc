@@ -1,4 +1,4 @@
-// Where a provider may be, the messages of a login, and session tokens.
+// Tests the allowed URLs of an identity provider, the messages of a login, and session tokens.
 #include "core/oidc/code_flow.h"
 #include "core/oidc/provider_token.h"
 #include "core/oidc/session_token.h"

@@ -8,9 +8,9 @@ namespace dogfs::placement {
 
 TEST_CASE("what fits is what different servers can take") {
   CHECK_EQ(shard_room({100, 100, 100}, 3, 3), 100u);
-  CHECK_EQ(shard_room({100, 15, 100}, 3, 3), 15u);      // every block needs the full one
-  CHECK_EQ(shard_room({100, 15, 100, 50}, 3, 3), 65u);  // it shares its part with another
-  CHECK_EQ(shard_room({10, 10, 10, 10}, 3, 3), 13u);    // they take turns
+  CHECK_EQ(shard_room({100, 15, 100}, 3, 3), 15u);      // every block needs the fullest server
+  CHECK_EQ(shard_room({100, 15, 100, 50}, 3, 3), 65u);  // two servers share one shard per block
+  CHECK_EQ(shard_room({10, 10, 10, 10}, 3, 3), 13u);    // blocks rotate over the servers
   CHECK_EQ(shard_room({1000, 1, 1}, 2, 2), 2u);
   CHECK_EQ(shard_room({7, 8}, 1, 1), 15u);
   CHECK_EQ(shard_room({100, 0, 100}, 3, 3), 0u);

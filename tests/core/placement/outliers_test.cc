@@ -11,7 +11,7 @@
 namespace dogfs::placement {
 namespace {
 
-// Servers that report twice a second. A server without a latency is silent.
+// Servers that report twice a second. A server without a latency does not report.
 struct Reporters {
   explicit Reporters(size_t count = 9, Duration usual = 1ms) : latencies(count, usual) {}
 

@@ -55,8 +55,8 @@ class Libprotobuf {
   protobuf::DynamicMessageFactory factory_;
 };
 
-// Something that may stand in the way of a reader: damage, fields that nobody knows, another
-// message behind.
+// Mutates an encoded message to challenge a decoder: damage, unknown fields, or a second message
+// appended.
 std::string disturbed(std::string bytes, const std::string& other, Random& random) {
   const size_t at = random.below(bytes.size() + 1);
   switch (random.below(7)) {
@@ -75,7 +75,7 @@ std::string disturbed(std::string bytes, const std::string& other, Random& rando
   return bytes;
 }
 
-// Servers of different builds read one log, and some had protobuf do it.
+// Servers of different builds read the same log, and older builds parse it with libprotobuf.
 void check_like_protobuf(Libprotobuf& library, const std::string& name, const std::string& bytes,
                          auto decode) {
   const auto theirs = library.rewritten(name, bytes);

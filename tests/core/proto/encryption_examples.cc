@@ -1,9 +1,9 @@
-// The examples of golden_examples.h that speak of encryption at rest.
+// The examples of golden_examples.h for encryption at rest.
 #include "tests/core/proto/golden_examples.h"
 
 namespace dogfs::proto {
 
-using namespace metadata;  // all that follows is of it
+using namespace metadata;
 
 namespace {
 

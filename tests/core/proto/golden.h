@@ -1,7 +1,7 @@
 #pragma once
-// Golden: names and the bytes that they stand for, one a line, in a file of the tree. What was once
-// sent or stored has to be read for ever, so a line is never changed: DOGFS_REWRITE=1 only adds
-// those that are missing. Owned by one test.
+// Golden: a checked-in file of names and their expected bytes, one per line. Bytes that were once
+// sent or stored must stay readable, so a line is never changed: DOGFS_REWRITE=1 only adds missing
+// lines. Owned by one test.
 
 #include <map>
 #include <set>
@@ -12,14 +12,14 @@ namespace dogfs::proto {
 
 class Golden {
  public:
-  // tests/core/proto/golden/NAME.txt, seen from the root of the tree.
+  // Loads tests/core/proto/golden/NAME.txt, relative to the repository root.
   explicit Golden(std::string_view name);
 
-  // Fails the test unless these are the bytes that are kept under the name, in hexadecimal.
+  // Fails the test unless `bytes` match the hexadecimal line that is stored under `name`.
   void check(const std::string& name, std::string_view bytes);
-  // Likewise for one line of text, kept as it is.
+  // Like check(), for one line of text that is stored verbatim.
   void check_text(const std::string& name, const std::string& text);
-  // Likewise, but passes what is not kept yet.
+  // Like check_text(), but passes if the file has no line for `name` yet.
   void check_if_kept(const std::string& name, const std::string& text);
   // The text under the name, or an empty text.
   std::string kept(const std::string& name) const;

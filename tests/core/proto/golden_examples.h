@@ -1,6 +1,6 @@
 #pragma once
-// One well-filled example of all that metadata servers are told and answer, for tests of its bytes:
-// no member has its default, and no two have the same value.
+// One fully populated example of every request and reply of the metadata servers, for golden tests.
+// No member has its default, and no two have the same value.
 
 #include <string>
 #include <utility>
@@ -18,37 +18,37 @@ Examples<metadata::Operation> operation_examples();
 Examples<metadata::Reply> reply_examples();
 Examples<metadata::Query> query_examples();
 Examples<metadata::Answer> answer_examples();
-// The last examples of each of these lists, in the order of their variant (object_examples.cc).
+// Examples that continue the lists above, in variant order. Defined in object_examples.cc.
 Examples<metadata::Operation> object_operation_examples();
 Examples<metadata::Reply> object_reply_examples();
 Examples<metadata::Query> object_query_examples();
 Examples<metadata::Answer> object_answer_examples();
-// Behind those (encryption_examples.cc).
+// These follow the object examples. Defined in encryption_examples.cc.
 Examples<metadata::Operation> encryption_operation_examples();
 Examples<metadata::Query> encryption_query_examples();
 Examples<metadata::Answer> encryption_answer_examples();
-// Behind those (group_examples.cc).
+// These follow the encryption examples. Defined in group_examples.cc.
 Examples<metadata::Operation> group_operation_examples();
 Examples<metadata::Reply> group_reply_examples();
 Examples<metadata::Answer> group_answer_examples();
-// Behind those (mount_examples.cc).
+// These follow the group examples. Defined in mount_examples.cc.
 Examples<metadata::Operation> mount_operation_examples();
 Examples<metadata::Reply> mount_reply_examples();
 Examples<metadata::Query> mount_query_examples();
 Examples<metadata::Answer> mount_answer_examples();
-// In rewriting_examples.cc.
+// Defined in rewriting_examples.cc.
 Examples<metadata::Operation> rewriting_operation_examples();
 Examples<metadata::Query> rewriting_query_examples();
 Examples<metadata::Answer> rewriting_answer_examples();
 
-// In schedule_examples.cc.
+// Defined in schedule_examples.cc.
 Examples<metadata::Operation> schedule_operation_examples();
 Examples<metadata::Answer> schedule_answer_examples();
-// In tree_snapshot_examples.cc.
+// Defined in tree_snapshot_examples.cc.
 Examples<metadata::Operation> tree_snapshot_operation_examples();
 Examples<metadata::Query> tree_snapshot_query_examples();
 Examples<metadata::Answer> tree_snapshot_answer_examples();
-// In image_examples.cc.
+// Defined in image_examples.cc.
 Examples<metadata::Operation> image_operation_examples();
 Examples<metadata::Answer> image_answer_examples();
 
@@ -56,7 +56,7 @@ metadata::Asker asker_example();
 placement::Node node_example();
 metadata::ImportedRow row_example();
 
-// Gives another number, id or text each time; of 64 bits, one that does not fit 32.
+// Yields a different number, id or text each time. Its 64-bit values do not fit in 32 bits.
 class Distinct {
  public:
   template <std::integral T>

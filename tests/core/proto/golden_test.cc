@@ -1,4 +1,4 @@
-// Bytes of everything that travels or is kept: what this build writes is what earlier ones wrote.
+// Checks that this build encodes every message and stored row exactly as earlier builds did.
 #include "tests/core/proto/golden.h"
 
 #include <set>
@@ -45,7 +45,7 @@ void check_message(Golden& golden, const std::string& name, const T& value, Enco
 }
 
 Command command_of(Operation operation) {
-  // Two say by default what version this build has, and an import without rows is none.
+  // Two operations default to this build's version, and an import without rows is invalid.
   if (auto* create = std::get_if<CreateCluster>(&operation)) create->version = 5;
   if (auto* node = std::get_if<RegisterNode>(&operation)) node->newest_version = 5;
   if (auto* import = std::get_if<ImportRows>(&operation)) import->rows.resize(1);
@@ -87,7 +87,7 @@ TEST_CASE("answers to commands have the bytes that they always had, sent and kep
     check_message(
         golden, name, response, [](const auto& x) { return proto::encode_response(x); },
         [](const auto& bytes) { return proto::decode_response(bytes); });
-    // A session remembers no others.
+    // A session never stores the replies that are skipped here.
     if (std::holds_alternative<AppendActivated>(reply) || std::holds_alternative<SealBegun>(reply))
       continue;
     if (std::holds_alternative<ConversionBegun>(reply)) continue;

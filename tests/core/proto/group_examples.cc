@@ -3,7 +3,7 @@
 
 namespace dogfs::proto {
 
-using namespace metadata;  // all that follows is of it
+using namespace metadata;
 
 namespace {
 

@@ -1,4 +1,4 @@
-// Bytes of what only a partitioned cluster sends and keeps.
+// Golden bytes of the messages and rows that only a partitioned cluster has.
 #include <set>
 
 #include "core/namespace/partition/read_set.h"

@@ -27,7 +27,7 @@ class ReleasedFields {
     for (const SchemaField& field : schema_fields(area)) check(lists_.at(area), field);
   }
 
-  // Starts at the messages that stand in no other message.
+  // Starts at the messages that are nested in no other message.
   void check_described() {
     schema::Schema outermost = described_;
     for (const auto& [message, fields] : described_)
@@ -60,7 +60,7 @@ class ReleasedFields {
   }
 
   void check(Golden& list, SchemaField field) {
-    // These were released with another type that has the same bytes.
+    // These fields were released with another type that has the same bytes.
     static const std::map<std::string, std::string> kReleasedTypes{
         {"ChangeGroupsRequest.1 uint32", "Action"},
         {"GroupRequest.5 bytes", "HeartbeatRequest"},

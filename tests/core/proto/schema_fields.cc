@@ -9,7 +9,7 @@
 namespace dogfs::proto {
 namespace {
 
-// What a line that ends in "name = 5;" declares.
+// Parses the field that a line ending like "name = 5;" declares.
 std::optional<SchemaField> field_of(const std::string& line) {
   static const std::regex kField(R"(^\s*(?:(optional|repeated)\s+)?(\w+)\s+(\w+)\s*=\s*(\d+);.*)");
   std::smatch match;
@@ -30,7 +30,7 @@ std::vector<SchemaField> schema_fields(std::string_view name) {
   CHECK(in.good(), "{} is not there", path);
   std::vector<SchemaField> out;
   std::string message;
-  std::vector<std::string> open;  // blocks that the line is in
+  std::vector<std::string> open;  // the blocks that enclose the current line
   for (std::string line; std::getline(in, line);) {
     std::smatch match;
     if (std::regex_match(line, match, kBlock)) {

@@ -1,6 +1,6 @@
 #pragma once
-// The messages of a .proto file as its text says them, for tests that hold it against what is kept
-// or described elsewhere.
+// Parses the fields of a .proto file from its text, for tests that compare them with golden files
+// or with the messages' descriptions.
 
 #include <string>
 #include <string_view>
@@ -11,13 +11,13 @@ namespace dogfs::proto {
 struct SchemaField {
   std::string message;
   std::string name;
-  std::string type;   // "uint64", "FileHandle"
-  std::string label;  // "", "optional", "repeated", or "oneof" in one
+  std::string type;   // for example "uint64" or "FileHandle"
+  std::string label;  // "", "optional", "repeated", or "oneof" inside a oneof
   int number = 0;
   bool operator==(const SchemaField&) const = default;
 };
 
-// Of core/proto/NAME.proto, seen from the root of the tree, in its order.
+// Returns the fields of core/proto/NAME.proto (relative to the repository root), in file order.
 std::vector<SchemaField> schema_fields(std::string_view name);
 
 }  // namespace dogfs::proto

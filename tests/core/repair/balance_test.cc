@@ -42,7 +42,7 @@ struct Servers {
     }
     blocks.push_back(row);
   }
-  // One look at all blocks; gives the number of moves.
+  // Runs one balancing pass over all blocks. Returns the number of moves.
   size_t look(uint32_t apart_percent) {
     Balance balance(map, space, apart_percent);
     size_t moves = 0;

@@ -40,7 +40,7 @@ struct Scene {
     row.shards[index].durable = false;
     row.shards[index].lost = true;
   }
-  // "margin 1: 0 3": what is to be rebuilt.
+  // Returns the block's margin and the shards to rebuild, as in "margin 1: 0 3".
   std::string need() const {
     const Need need = need_of(row, map, silence);
     std::string text = fmt::format("margin {}:", need.margin);
@@ -70,7 +70,7 @@ TEST_CASE("a block needs what its servers have lost") {
   scene.lose(5);
   CHECK_EQ(scene.need(), "margin -1:");
   scene.set(4, NodeState::kDead);
-  CHECK_EQ(scene.need(), "margin -1:");  // they may only be switched off
+  CHECK_EQ(scene.need(), "margin -1:");  // the servers may only be switched off
   scene.set(4, NodeState::kLive);
   CHECK_EQ(scene.need(), "margin 0: 1 5");
 }
@@ -158,7 +158,7 @@ TEST_CASE("new places are on other servers, in zones that have no shard of the b
   for (uint32_t attempt = 0; attempt < 50; ++attempt) {
     const auto targets = scene.targets(attempt);
     REQUIRE_EQ(targets.size(), 2);
-    // One in zone 4 and one in zone 5.
+    // One target is in zone 4, and one in zone 5.
     CHECK_EQ(std::set{(targets[0].node.value + 1) / 2, (targets[1].node.value + 1) / 2},
              (std::set{4u, 5u}));
   }

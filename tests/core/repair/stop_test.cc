@@ -38,7 +38,7 @@ metadata::BlockRow block_on(std::initializer_list<uint32_t> nodes) {
 TEST_CASE("blocks are counted by what is left of them without some servers") {
   const std::set<NodeId> two{NodeId(1), NodeId(2)};
   StopEffect effect(seven_servers(), two, {});
-  effect.add(block_on({1, 2, 3, 4, 5, 6}));  // has no margin left then
+  effect.add(block_on({1, 2, 3, 4, 5, 6}));  // this block is left without redundancy
   effect.add(block_on({2, 3, 4, 5, 6, 7}));
   auto garbage = block_on({1, 2, 3, 4, 5, 6});
   garbage.state = metadata::BlockState::kGarbage;

@@ -1,4 +1,4 @@
-// Connections between nodes that have a trust: roles, revocation, the move to TLS, and floods.
+// Connections between authenticated nodes: roles, revocation, the move to TLS, and floods.
 #include "tests/core/rpc/nodes.h"
 #include "tests/secure_cluster.h"
 

@@ -1,4 +1,4 @@
-// Access control lists: what they grant, and how they travel.
+// Access control lists: what they grant, and how they are encoded.
 #include "core/s3/acl.h"
 
 #include "tests/doctest.h"

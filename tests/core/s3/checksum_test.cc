@@ -1,4 +1,4 @@
-// Checksums of objects in parts: joined ones are those of all bytes, where that can be.
+// Checksums of multipart objects: combined part checksums equal the whole's, where that is defined.
 #include "core/s3/checksums/checksum.h"
 
 #include "tests/doctest.h"

@@ -11,7 +11,7 @@ namespace {
 TEST_CASE("digests have their published check values") {
   struct Row {
     Algorithm algorithm;
-    const char* hex;  // of "123456789"
+    const char* hex;  // the checksum of "123456789"
   };
   for (const Row& row :
        {Row{Algorithm::kMd5, "25f9e794323b453885f5181f1b624d0b"},

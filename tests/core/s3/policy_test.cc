@@ -151,7 +151,7 @@ TEST_CASE("conditions compare what the request says") {
   CHECK(holds(R"("DateLessThan": {"aws:CurrentTime": "2026-05-02"})", time));
   CHECK_FALSE(holds(R"("DateGreaterThan": {"aws:CurrentTime": "2026-05-01T12:00:00Z"})", time));
   CHECK(holds(R"("Bool": {"aws:SecureTransport": false})", {{"aws:securetransport", {"false"}}}));
-  // All lines have to hold.
+  // All conditions of a statement must hold.
   CHECK_FALSE(
       holds(R"("StringLike": {"aws:UserAgent": "Moz*"}, "Bool": {"aws:SecureTransport": "true"})",
             agent));

@@ -1,4 +1,4 @@
-// Tokens, enrolment and renewal, and the encodings of states, tokens and foundations.
+// Tokens, enrolment and renewal, and the encodings of states, tokens and bootstrap secrets.
 #include "tests/secure_cluster.h"
 
 #include "tests/doctest.h"

@@ -1,4 +1,4 @@
-// Who is taken for whom: certificates, pins, endorsements, and the replacement of the authority.
+// Tests peer identification: certificates, pinned keys, endorsements, and replacing the authority.
 #include <openssl/x509.h>
 
 #include "tests/secure_cluster.h"

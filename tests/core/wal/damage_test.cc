@@ -7,7 +7,7 @@
 namespace dogfs::wal {
 namespace {
 
-constexpr uint64_t kSlotBytes = 4096;  // of the extent
+constexpr uint64_t kSlotBytes = 4096;  // the size of one slot in wal.extent
 
 TEST_CASE("damage of a batch is told from a torn tail even when power was cut before its marker") {
   Rig rig(1);
@@ -61,7 +61,7 @@ TEST_CASE("damage anywhere before the end stops the log from opening, and nothin
     rig.end_life(true);
     CHECK((*image.durable_bytes(path) == before));
   }
-  // Only the last marker can go unnoticed.
+  // Only damage to the last marker can go unnoticed.
   CHECK_LE(unnoticed, kFrameHeaderBytes / 7 + 1);
 }
 
@@ -132,7 +132,7 @@ TEST_CASE("a last segment without a header is damaged, once it was in use") {
   must_be_damaged(rig, last);
 }
 
-// What a build wrote that knew of no extent.
+// Rewrites the log as an older build, which had no wal.extent file, would have left it.
 void become_old(Rig& rig) {
   auto& image = rig.host.disk_image();
   REQUIRE(image.remove("log/wal.extent"));
@@ -199,7 +199,7 @@ TEST_CASE("one slot of the extent may be damaged or unreadable, and is healed; n
       REQUIRE((unreadable ? image.add_latent_error(extent, offset) : image.rot(extent, offset, 1)));
     };
     for (const uint64_t slot : {0, 1}) {
-      live(rig, 1);  // both slots say the same from the opening on, whatever is deleted
+      live(rig, 1);  // after an open, both slots agree, whatever is deleted
       rig.end_life(true);
       play(rig, 2048, [](Env&, Nursery&, Wal&, Rig&) -> Task<> { co_return; });
       rig.end_life(true);

@@ -1,7 +1,6 @@
 #pragma once
-// What tests of the log have a node do with it, on a simulated host: live as in rig.h, or play one
-// script. Each fails the test when a promise was broken. For tests alone; all of it outlives a
-// call.
+// Drives the write-ahead log on a simulated host, with the workload of rig.h or with one script.
+// Each function fails the test if the log breaks a guarantee. Arguments must outlive the call.
 
 #include "tests/core/wal/rig.h"
 
@@ -17,7 +16,7 @@ inline void live(Rig& rig, int rounds = kRounds, uint64_t segment_bytes = 2048) 
   });
 }
 
-// Opens once more on a sound disk, appends, loses power and opens again: all must be there.
+// Reopens the log on a healthy disk, appends, cuts the power and reopens: no record may be lost.
 inline void check_sound(Rig& rig) {
   rig.host.disk_model().clear_trap();
   for (int again = 0; again < 2; ++again) {

@@ -1,5 +1,5 @@
-// What a chunk server and the leader read of a user: capabilities, receipts and the places of a
-// block. The first byte of an input chooses among them.
+// Fuzzes the user input that chunk servers and the leader parse: capabilities, receipts and the
+// places of a block. The first byte of an input chooses among them.
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "nodes/capability/guard.h"

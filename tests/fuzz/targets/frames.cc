@@ -73,7 +73,7 @@ void check_frames(std::string_view bytes) {
 
 }  // namespace
 
-// Frames give what was sealed, or an error. The result: the bytes are a header, a ring or keys.
+// Frames must decrypt correctly or fail. Returns whether the bytes are a header, a ring or keys.
 bool fuzz_frames(std::string_view bytes) {
   if (!bytes.empty()) check_frames(bytes);
   const auto header = encryption::parse_header(bytes);

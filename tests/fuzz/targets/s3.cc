@@ -26,7 +26,7 @@ std::string_view take_line(std::string_view& text) {
   return line;
 }
 
-// Nothing: it is broken, or does not end.
+// Returns nothing if the form is broken or unfinished.
 std::optional<s3::FormFields> read_form(std::string_view bytes, size_t step) {
   using Event = http::FormReader::Event;
   http::FormReader reader("X");
@@ -67,8 +67,8 @@ bool fuzz_xml(std::string_view bytes) {
          s3::read_bucket_configuration(bytes, 50);
 }
 
-// Lines: the path, the query, headers; behind an empty one, a body in chunks. The secret depends on
-// the bytes, so no signature in them can be right.
+// The input's lines are the path, the query, headers and, after an empty line, a body in chunks.
+// The secret depends on the bytes, so no signature in them can be right.
 bool fuzz_signature(std::string_view bytes) {
   const std::string secret(bytes);
   http::Headers headers;
@@ -88,7 +88,7 @@ bool fuzz_signature(std::string_view bytes) {
   return s3::verify(request, *authorization, secret, kNow).has_value();
 }
 
-// The first line is the value of every fact.
+// The input's first line is the value of every condition key.
 bool fuzz_policy(std::string_view bytes) {
   const std::string fact(take_line(bytes));
   auto policy = s3::Policy::of_bucket(bytes, "b");
@@ -103,7 +103,7 @@ bool fuzz_policy(std::string_view bytes) {
   return true;
 }
 
-// Its fields must not depend on how the bytes arrive. The policy is given without base64.
+// A form's fields must not depend on how the bytes arrive. The policy is given without base64.
 bool fuzz_form(std::string_view bytes) {
   std::ignore = http::FormReader::boundary(take_line(bytes));
   const auto fields = read_form(bytes, bytes.size());

@@ -1,4 +1,4 @@
-// What an identity provider publishes, its tokens, and our own session tokens.
+// Fuzzes an identity provider's documents and tokens, and DogFS's own session tokens.
 
 #include "core/base/check.h"
 #include "core/crypto/signing.h"
@@ -49,7 +49,7 @@ bool fuzz_provider_token(std::string_view bytes) {
   return true;
 }
 
-// Any credentials come back from their token, and no other text opens.
+// Any credentials must round-trip through their token, and no other text may decrypt as a token.
 bool fuzz_session_token(std::string_view bytes) {
   static const oidc::SessionSeal kSeal("the secret of the root key", kFuzzIssuer, "dogfs");
   CHECK(!kSeal.open(bytes).has_value(), "nobody sealed it");

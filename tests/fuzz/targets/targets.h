@@ -1,7 +1,7 @@
 #pragma once
-// What reads bytes that anybody can send to a gateway, as targets of a fuzzer. Each takes any
-// bytes, and stops the program if a property of its parser does not hold. The result says whether
-// the bytes were understood.
+// Fuzz targets for the parsers of untrusted bytes that reach a gateway. Each takes any bytes, and
+// stops the program if a property of its parser does not hold. The result says whether the bytes
+// were understood.
 
 #include <array>
 #include <string_view>
@@ -20,7 +20,7 @@ bool fuzz_provider_token(std::string_view bytes);
 bool fuzz_session_token(std::string_view bytes);
 
 struct Target {
-  std::string_view name;  // also of its folder in the corpus
+  std::string_view name;  // also names the target's corpus folder
   bool (*run)(std::string_view bytes);
 };
 inline constexpr std::array kTargets = {

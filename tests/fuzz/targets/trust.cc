@@ -1,4 +1,4 @@
-// What servers and commands read before they trust anybody: join tokens, recovery keys, states of
+// Fuzzes the input that is parsed before authentication: join tokens, recovery keys, states of
 // trust, certificates and endorsements. The first byte of an input chooses among them.
 #include "core/base/check.h"
 #include "core/crypto/signing.h"

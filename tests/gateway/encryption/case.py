@@ -24,7 +24,7 @@ MINE, OTHER = customer_key(1), customer_key(2)
 
 
 def offered(kind: Headers) -> Headers:
-    """What a read of such an object has to send."""
+    """Returns the SSE-C headers that a read of an object of this kind must send."""
     return {name: value for name, value in kind.items() if "customer" in name}
 
 
@@ -73,7 +73,7 @@ class EncryptionCase(S3Case):
                    *(xml("Part", PartNumber=i, ETag=tag) for i, tag in enumerate(tags, 1)))
 
     def files_with(self, *texts: bytes) -> list[tuple[str, bytes]]:
-        """Among all data directories and logs of the cluster."""
+        """Searches all data directories and logs of the cluster for these texts."""
         found = []
         for path in self.gateway.directory.rglob("*"):
             try:

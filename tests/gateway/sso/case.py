@@ -62,7 +62,7 @@ class SsoCase(unittest.TestCase):
                           {"x-amz-security-token": credentials["SessionToken"]})
 
     def refused(self, code: str, call: Callable[..., Any], /, *arguments: Any, **named: Any) -> str:
-        """Gives the message."""
+        """Asserts that the call fails with `code`, and returns the error message."""
         with self.assertRaises(botocore.exceptions.ClientError) as caught:
             call(*arguments, **named)
         error = caught.exception.response["Error"]

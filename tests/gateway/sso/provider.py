@@ -89,7 +89,7 @@ class Provider(contextlib.ExitStack):
 
     def token(self, alg: str = "RS256", header: dict[str, Any] | None = None,
               foreign: bool = False, **changes: Any) -> str:
-        """Signed with the provider's key. None removes a claim."""
+        """Returns a token signed with the provider's key. A claim set to None is omitted."""
         now = int(time.time())
         claims = {"iss": self.issuer, "aud": "dogfs", "sub": "alice", "groups": ["staff"],
                   "iat": now, "exp": now + 300} | changes
@@ -117,7 +117,7 @@ class Provider(contextlib.ExitStack):
         raise AssertionError("the provider did not send the browser back")
 
     def id_token(self, name: str) -> str:
-        """By the code flow, as a program of the person would get it."""
+        """Gets an ID token by the authorization code flow, as the user's program would."""
         verifier = "v" * 43
         challenge = base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest())[:-1]
         client = {"client_id": "dogfs", "redirect_uri": self.redirects[0]}
@@ -130,7 +130,7 @@ class Provider(contextlib.ExitStack):
             return str(json.load(answer)["id_token"])
 
     def flags(self, **changes: object) -> list[str]:
-        """None removes a flag."""
+        """Returns the gateway's sign-on flags. A flag set to None is omitted."""
         flags = {"issuer": self.issuer, "client_id": "dogfs", "ca_file": self.certificate,
                  "client_secret_file": self.place / "secret",
                  "groups": "staff,Domain Admins=admins"} | changes

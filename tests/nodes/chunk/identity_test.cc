@@ -1,4 +1,4 @@
-// Whose a data directory is, when a disk is not mounted, turns up again, or was put back from a
+// Tests a data directory's identity when its disk is unmounted, returns, or is restored from a
 // copy.
 #include <algorithm>
 #include <string>
@@ -59,7 +59,7 @@ TEST_CASE("a server whose disk is not mounted does not take the place of the one
   CHECK_FALSE(world.ended(3));
   CHECK_EQ(world.named("chunk-3")->id, before);
   CHECK_EQ(world.named("chunk-3")->state, NodeState::kLive);
-  // All shards count: two others may be away.
+  // All shards are usable again, so two other servers may be down.
   world.cluster.chunk(1).power_off();
   world.cluster.chunk(2).power_off();
   CHECK(world.readable());
@@ -119,19 +119,19 @@ TEST_CASE("a server that loses power while it joins goes on as the same one, wit
     host.boot();
     world.cluster.world.run_for(2s);
     host.disk_model().clear_trap();
-    if (host.up()) break;  // it does no more than this many
+    if (host.up()) break;  // the server needs no more disk operations than this
     world.cluster.replace_lost = false;
     const NodeId then = world.named("chunk-3")->id;
     host.boot();
     world.cluster.world.run_for(4s);
     INFO("at operation ", operation);
     CHECK_EQ(world.named("chunk-3")->id, then);
-    // Whoever had not got to the cluster is blank, and needs the word.
+    // A server that had not reached the cluster is still empty, and needs the operator's consent.
     CHECK_EQ(world.ended(3), then == before);
   }
 }
 
-// What lies in a file now, and putting that back later.
+// These functions save a file's current bytes, and restore them later.
 std::string read_host_file(sim::Host& host, const std::string& path) {
   const std::string* bytes = host.disk_image().durable_bytes(path);
   REQUIRE(bytes != nullptr);
@@ -150,7 +150,7 @@ std::string log_of(sim::Host& host) {
   return "";
 }
 
-// `restarted`: since the copy was made; else the server ran on.
+// `restarted`: the server was restarted after the copy was made.
 void restore_a_copy(bool restarted) {
   IdentityWorld world;
   LocalCluster& cluster = world.cluster;
@@ -187,7 +187,7 @@ void restore_a_copy(bool restarted) {
     CHECK((co_await client.get("/log", sink, {})).has_value());
   }));
   CHECK((sink.bytes == written));
-  // It is not distrusted for ever.
+  // The restored server is not distrusted forever.
   world.start(number, true);
   const auto files = host.disk_image().files();
   CHECK_EQ(std::ranges::count_if(files, [](auto& f) { return f.starts_with("restored-"); }), 1);

@@ -10,7 +10,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// The pause after a millisecond of repair, once clients have waited so long for a while.
+// Returns the pause after a millisecond of repair, once clients have seen `latency` for a while.
 Task<Duration> pause_at_latency(Env& env, ClientActivity& clients, RepairPace& pace,
                                 Duration latency) {
   Duration pause{};

@@ -1,5 +1,5 @@
-// A file that was just appended to is copied, cut and joined like any other: the client ends its
-// open block by itself.
+// A file that was just appended to is copied, truncated and concatenated like any other: the client
+// seals its open block by itself.
 
 #include "core/env/nursery.h"
 #include "nodes/client/appender.h"

@@ -17,7 +17,7 @@ void leave_free(sim::Host& host, uint64_t bytes) {
   host.disk_image().set_capacity(space.total_bytes - space.free_bytes + bytes);
 }
 
-// Leaves the servers so many bytes free, by their numbers from 1, and lets them say so.
+// Sets each chunk server's free bytes, in server order, and waits until they have reported them.
 void fill_disks(LocalCluster& cluster, const std::vector<uint64_t>& free) {
   for (size_t i = 0; i < free.size(); ++i) {
     sim::Host& host = cluster.chunk(static_cast<int>(i + 1));
@@ -51,7 +51,7 @@ TEST_CASE("an append that no server has room for says so soon, and costs few log
   CHECK_LT(cluster.metadata.index - before, 30u);
 }
 
-// The block after the primary's death is placed before the leader misses that server.
+// The block after the primary's death is placed before the leader notices that death.
 TEST_CASE("an append does not take a dead server for a full one") {
   for (int victim = 1; victim <= 3; ++victim) {
     CAPTURE(victim);
@@ -100,7 +100,7 @@ TEST_CASE("appends find the one server that has room, at the third block at the 
 
 TEST_CASE("an append that many blocks refused is stored when there is room again") {
   LocalCluster cluster({.chunks = 3, .policy = "rep-3", .block_bytes = kBlock});
-  // The metadata server does not hear of it.
+  // The metadata server does not learn that the disks have filled up.
   for (int i = 1; i <= 3; ++i) leave_free(cluster.chunk(i), kBlock / 2);
   cluster.world.run_for(2s);
   const uint64_t before = cluster.metadata.index;

@@ -1,5 +1,5 @@
-// Open files, readahead and the cache: what they spare. sim/run/workloads/reads judges their bytes
-// under faults.
+// Open files, readahead and the cache: the requests that they save. sim/run/workloads/reads checks
+// their bytes under faults.
 #include "nodes/client/open_file.h"
 
 #include "core/env/nursery.h"

@@ -44,7 +44,7 @@ struct ProcedureRig : LocalCluster {
     return *std::move(result);
   }
 
-  // Kills the client when the metadata server has seen `calls` calls. False: it ended before.
+  // Kills the client when the metadata server has seen `calls` calls. False if it finished first.
   template <class Make>
   bool cut_off(int calls, Make make) {
     std::optional<typename std::invoke_result_t<Make, Env&, Client&>::value_type> result;

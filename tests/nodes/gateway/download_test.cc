@@ -15,7 +15,7 @@
 namespace dogfs::nodes::testing {
 namespace {
 
-// A client that reads so many bytes, rests, and so on.
+// A client that alternately reads `step` bytes and pauses for `rest`.
 struct ViewerPace {
   size_t step = limits::kMiB;
   Duration rest{};
@@ -118,7 +118,7 @@ TEST_CASE("a download that has begun outlasts a restart of the chunk servers") {
 }
 
 // Takes `first_bytes` of its first offer, and may remove the file before. A later round fails
-// unless the file is pinned, as it would after the grace of garbage.
+// unless the file is pinned, as it would after the deletion grace period.
 class RemovingSink final : public PacedSink {
  public:
   struct Plan {

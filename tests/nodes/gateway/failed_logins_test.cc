@@ -1,4 +1,4 @@
-// How long the refusals of an address wait.
+// Tests how long the gateway delays its refusals after failed logins from one address.
 #include "nodes/gateway/auth/failed_logins.h"
 
 #include "tests/doctest.h"

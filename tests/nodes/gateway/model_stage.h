@@ -1,5 +1,5 @@
 #pragma once
-// ModelStage: a small cluster with a gateway and the users of a drawn site, for tests that compare
+// ModelStage: a small cluster with a gateway and randomly generated users, for tests that compare
 // one bucket with the model of S3.
 
 #include <functional>
@@ -40,12 +40,12 @@ class ModelStage {
     gateway.boot();
   }
 
-  // False: the script hangs.
+  // Returns false if the script hangs.
   bool run(const Script& script) {
     return cluster.run([&](Env& env, Client& client) { return play(env, client, script); }, 1h);
   }
 
-  // Empty if the model explains every answer; else the history up to the first that it does not.
+  // Returns "" if the model explains every answer, else the history up to the first wrong answer.
   std::string disagreement() const {
     const auto found = judge_bucket(site, bucket.history, 200'000);
     if (found.verdict == sim::Verdict::kLinearizable) return {};

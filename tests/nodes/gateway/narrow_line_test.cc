@@ -1,4 +1,4 @@
-// The gateway's HTTP server and clients give up a silent peer, and never a transfer that moves.
+// The gateway's HTTP server and clients drop an unresponsive peer, but never a moving transfer.
 #include "core/oidc/discovery.h"
 #include "nodes/gateway/http/http_server.h"
 #include "nodes/gateway/import/s3_client.h"

@@ -64,8 +64,8 @@ Task<> cut_everywhere(Env& env, sim::ObjectClient& objects, ModelStage& stage, s
   }
 }
 
-// Cuts the kinds of requests that were never cut, and if `thorough` many others; the rest only fill
-// the bucket.
+// Interrupts the kinds of requests that were never interrupted, and if `thorough` many others; the
+// rest only fill the bucket.
 Task<> cut_each_kind(Env& env, sim::ObjectClient& objects, ModelStage& stage, Random random,
                      bool thorough, std::set<Verb>& cut) {
   std::multiset<Verb> seen;
@@ -90,7 +90,7 @@ Task<> cut_completions(Env& env, sim::ObjectClient& objects, ModelStage& stage, 
   for (int i = 0; i < 100; ++i) {
     sim::Step step = stage.bucket.source.next(Random(random.next()), stage.cluster.world.now());
     step.pause = {};
-    // Any cut write can leave a second null version there (core/namespace/rules/objects/README.md).
+    // Interrupted writes may leave two null versions (core/namespace/rules/objects/README.md).
     if (step.requests.front().versioning == sim::model::Versioning::kSuspended) continue;
     if (step.requests.front().verb == Verb::kComplete)
       co_await cut_everywhere(env, objects, stage, step, cut);
@@ -198,8 +198,8 @@ TEST_CASE("without faults every answer of S3, REST and native commands is the mo
 }
 
 TEST_CASE("a gateway that dies at any metadata call leaves the state before or after the request") {
-  // All changes that a gateway makes; quotas are set natively. The stage has no master key, so only
-  // the simulator's runs cut the setting of encryption.
+  // All changes that a gateway makes; quotas are set natively. The fixture has no master key, so
+  // only the simulator's runs interrupt the setting of encryption.
   constexpr size_t kKinds =
       std::to_underlying(Verb::kMove) - std::to_underlying(Verb::kCreateBucket) - 1;
   constexpr uint64_t kThoroughSeeds = 16;

@@ -40,7 +40,7 @@ TEST_CASE("every operation needs a right, and a policy can name each of its acti
 }
 
 TEST_CASE("every condition key that a policy may name is supplied, or no request has it") {
-  // They speak of services of AWS and of second factors.
+  // These condition keys concern AWS services and multi-factor authentication.
   const std::set<std::string_view> absent = {"aws:multifactorauthage",
                                              "aws:multifactorauthpresent",
                                              "aws:principalorgid",

@@ -47,7 +47,7 @@ struct PathStage {
       if (finding.code != "BLOCKS_UNCHECKED")
         text += fmt::format("{}: {}\n", finding.code, finding.what);
   }
-  // The findings, or the error.
+  // Returns the findings of the cluster's status, or the error.
   doctest::String status() {
     std::string text;
     at_desk([&text](sim::Desk at) { return ask_status(at, text); });

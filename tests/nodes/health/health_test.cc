@@ -13,7 +13,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// Six sound chunk servers with rs-4-2, in so many zones.
+// Six healthy chunk servers with rs-4-2, spread over `zones` zones.
 struct Examined {
   explicit Examined(uint32_t zones = 6) {
     status.settings.cluster_version = metadata::kPlacementsVersion;

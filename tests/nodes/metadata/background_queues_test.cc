@@ -46,7 +46,7 @@ TEST_CASE("a queue gives each id once, when its time has come") {
   CHECK(queue.empty());
 }
 
-// Blocks 1 to 300 have rows, and a large directory lies among them. The server names 101 to 350.
+// Blocks 1 to 300 have rows, and a large directory sorts among them. The server reports 101 to 350.
 TEST_CASE("a shard report that is compared in small budgets finds each difference once") {
   metadata::StateMachine state;
   proto::ShardReportRequest page;

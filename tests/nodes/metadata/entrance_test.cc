@@ -1,5 +1,5 @@
-// A metadata server whose directory belongs to no cluster: which one it joins, and when it founds
-// one.
+// A metadata server whose directory belongs to no cluster: which cluster it joins, and when it
+// bootstraps a new one.
 #include "nodes/metadata/membership/entrance.h"
 
 #include "tests/nodes/metadata/group_stage.h"
@@ -9,7 +9,7 @@
 namespace dogfs::nodes {
 namespace {
 
-// As the founder's own command starts it, with an empty directory.
+// The options of a server that starts with its bootstrap command and an empty directory.
 EntranceOptions founder(uint32_t number) {
   return {.node = NodeId(number),
           .listen = address_of(number),
@@ -23,7 +23,7 @@ Task<> enter(Env& env, EntranceOptions options, std::optional<Result<Entry>>& ou
   outcome = co_await find_entry(env, std::move(options));
 }
 
-// A machine that does just that.
+// A machine that only runs the step of finding or bootstrapping a cluster.
 struct Founder {
   Founder(sim::Host& machine, EntranceOptions options) : host(machine) {
     host.set_main(
@@ -46,7 +46,7 @@ Task<> a_founder_lost_its_directory(Stage& stage) {
   CHECK(!entry.founds);
   CHECK((std::set(entry.others.begin(), entry.others.end()) ==
          std::set{address_of(2), address_of(3)}));
-  // The same with no leader left to look for it.
+  // Repeats the test with no leader left to contact the server.
   stage.server(1).power_off();
   stage.server(3).power_off();
   const Founder again(stage.server(1), founder(1));
@@ -127,7 +127,7 @@ EntranceOptions joiner(uint32_t number) {
   return options;
 }
 
-// The first is told to found a cluster; its entry becomes a server, and the second finds that.
+// The first server is told to create a cluster and starts serving; the second then finds it.
 Task<> found_by_an_operator(Env& env, bool& done) {
   GroupAdmin admin(env, {address_of(1)}, {});
   co_await nursery(env, [&](Nursery& children) -> Task<> {

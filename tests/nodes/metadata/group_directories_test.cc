@@ -42,7 +42,7 @@ void write_files(sim::Host& host, const DirectoryFiles& files) {
     REQUIRE(image.sync_directory(directory, image.directory_mark()).has_value());
 }
 
-// Another disk in the machine, which is off.
+// Gives the machine, which must be off, another disk with these files.
 void put_disk(Stage& stage, uint32_t number, const DirectoryFiles& files) {
   stage.server(number).lose_disk();
   write_files(stage.server(number), files);
@@ -54,8 +54,8 @@ bool keeps_a_log(sim::Host& host) {
   });
 }
 
-// Takes what begins so away from the directory of server 2, and puts it back when the server has
-// refused to start.
+// Removes the files that begin with `prefix` from the directory of server 2, and puts them back
+// when the server has refused to start.
 Task<> a_part_is_missing(Stage& stage, std::string prefix) {
   CAPTURE(prefix);
   co_await stage.settled({1, 2, 3});
@@ -126,14 +126,14 @@ bool somebody_joins(const GroupView& view) {
                              [](const GroupMember& member) { return member.part == "joining"; });
 }
 
-// For just as long as a blank server takes to ask for its place.
+// The disk is missing just long enough for the empty server to ask to join.
 Task<> a_disk_is_away_for_a_moment(Stage& stage) {
   co_await stage.settled({1, 2, 3});
   sim::Host& host = stage.server(2);
   host.power_off();
   const DirectoryFiles disk = files_of(host);
   put_disk(stage, 2, {});
-  host.disk_model().set_slow_factor(100);  // it takes the log slowly
+  host.disk_model().set_slow_factor(100);  // so that the server catches up slowly
   stage.start(2);
   for (bool asked = false; !asked; co_await stage.env->sleep(5ms)) {
     const auto view = co_await stage.admin->view();
@@ -154,8 +154,8 @@ TEST_CASE("a server that asked for its own place and is back with its disk keeps
   }
 }
 
-// The third lags behind: with the copy's vote it would be elected, and what the first and the
-// second had acknowledged would be gone.
+// Server 3 lags. With the restored copy's vote it would be elected, and the entries that servers 1
+// and 2 had acknowledged would be lost.
 Task<> a_copy_is_restored(Stage& stage) {
   co_await stage.settled({1, 2, 3});
   stage.server(2).power_off();

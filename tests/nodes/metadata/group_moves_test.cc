@@ -39,7 +39,7 @@ Task<> move_without_leader(Stage& stage) {
 TEST_CASE("a move waits for its group's election, and is refused only without a majority") {
   for (uint64_t seed = 1; seed <= 3; ++seed) {
     CAPTURE(seed);
-    // An election outlasts the question for the status of a group.
+    // With this tick, an election takes longer than a request for a group's status.
     Stage(seed, nullptr, [](RaftServerOptions& options) {
       options.tick = 100ms;
     }).play(move_without_leader);

@@ -1,4 +1,4 @@
-// Whole metadata servers on narrow links, and at new addresses.
+// Whole metadata servers on low-bandwidth links, and at new addresses.
 
 #include <array>
 #include <string>

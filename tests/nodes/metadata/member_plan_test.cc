@@ -33,7 +33,7 @@ struct PlannedCluster {
 
   void add(uint32_t node) { layout.servers.push_back({NodeId(node), StoreId(node)}); }
 
-  // One letter for each server.
+  // Assigns zones and machines. Each string has one letter per server.
   void place(const std::string& zones, const std::string& machines) {
     std::map<NodeId, placement::Site> sites;
     for (uint32_t i = 0; i < zones.size(); ++i)
@@ -49,7 +49,7 @@ struct PlannedCluster {
     }
   }
 
-  // Each returns how many new copies were made.
+  // The following methods return how many new replicas they created.
   size_t make(const GroupMove& move) {
     std::vector<raft::Member>& voters = layout.groups.at(move.group.value / 10).voters;
     const auto copies = std::ranges::count_if(

@@ -12,7 +12,7 @@
 namespace dogfs::nodes::testing {
 namespace {
 
-// Before each save but the first, other files take all that is free.
+// Before each save but the first, other files take all free space.
 Task<> save_on_a_full_disk(Env& env, sim::DiskImage& disk, int& saves) {
   TrustFile file([&env] { return std::vector<TrustFile::Directory>{{&env, ""}}; });
   trust::ServerCredentials own{.chain = {std::string(2000, 'c')}};

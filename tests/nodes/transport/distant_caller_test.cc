@@ -43,7 +43,7 @@ class DistantCaller {
   void power_off(const std::vector<Address>& servers) {
     for (const Address& server : servers) world.host(server.host).power_off();
   }
-  // Makes so many changes at once. Returns the last error.
+  // Makes `count` changes at once. Returns the last error.
   std::string change(size_t count, size_t bytes = 0) {
     if (!client.up()) client.boot();
     error.clear();
@@ -54,13 +54,13 @@ class DistantCaller {
   }
 
   std::vector<Address> members = numbered_servers(1, 3);
-  size_t leader = 0;  // of the members
+  size_t leader = 0;  // an index into `members`
   SavedMembers saved;
   size_t wanted = 0;
   size_t request_bytes = 0;
   size_t reply_bytes = 0;
   Duration work{};
-  int requests = 0;  // that reached any server; the first opens the session
+  int requests = 0;  // requests that reached any server; the first opens the session
   Duration took{};
   std::string error;
   sim::World world{7};
@@ -154,7 +154,7 @@ TEST_CASE("at 2 Mbit/s, long and queued requests neither fail nor are sent twice
 TEST_CASE("a leader that needs longer than an attempt gets more time from then on") {
   DistantCaller scene;
   scene.work = 4500ms;
-  int failed = 0;  // while the limit of an attempt grows
+  int failed = 0;  // failures while the timeout of an attempt grows
   while (failed <= 2 && !scene.change(1).empty()) ++failed;
   CHECK_LE(failed, 2);
   scene.requests = 0;

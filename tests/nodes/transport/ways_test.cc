@@ -1,4 +1,4 @@
-// A caller beside two scripted metadata servers: when it takes a detour, and when it returns.
+// Tests when a caller switches to a relay and back, with two scripted metadata servers.
 #include "nodes/transport/relay/ways.h"
 
 #include <algorithm>
@@ -31,7 +31,7 @@ class DetourScene {
     for (sim::Host* host : {&leader, &follower, &client}) host->boot();
     world.run_for(2s);
   }
-  // Counts anew.
+  // Resets the counters, and runs the simulation for `time`.
   void run_for(Duration time) {
     asked.clear();
     failed = 0;
@@ -39,10 +39,10 @@ class DetourScene {
     world.run_for(time);
   }
 
-  std::map<std::string, int> asked;  // "leader metadata_query"
+  std::map<std::string, int> asked;  // request counts, by keys like "leader metadata_query"
   int failed = 0;
   Duration longest{};
-  Duration work{};  // of each query
+  Duration work{};  // the server's processing time for each query
   sim::World world{3};
   sim::Host& leader = world.add_host("leader", {});
   sim::Host& follower = world.add_host("follower", {});

@@ -1,5 +1,5 @@
-"""Encryption at rest on real processes: a known text in files of every size lies on no disk, keys
-that are wrong or missing harm nothing, and rotation, import and rescue keep every byte.
+"""Encryption at rest on real processes: no disk holds the plaintext of a file of any size, wrong or
+missing keys harm nothing, and rotation, import and rescue keep every byte.
 
     python3 tests/process/encryption/encryption_test.py PROGRAM
 """

@@ -51,7 +51,7 @@ def files(cluster):
 
 @pytest.fixture
 def top(files):
-    """A new directory."""
+    """Creates a new directory in the cluster for one test."""
     path = f"/test-{next(NUMBERS)}"
     files.mkdir(path)
     return path

@@ -1,4 +1,4 @@
-"""Silent servers, Ctrl-C, threads, forks and the end of a process."""
+"""Unresponsive servers, Ctrl-C, threads, forks and process exit."""
 
 import concurrent.futures
 import contextlib
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 
 @contextlib.contextmanager
 def when_a_call_waits(act):
-    """Acts once, when a wait in C has returned without the end of its call."""
+    """Calls `act` once, when a wait in the C library returns while its call is still pending."""
     library, acts = dogfs._native.client_library(), [act]
     wait = library.dogfs_wait
 

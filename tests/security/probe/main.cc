@@ -1,4 +1,4 @@
-// Plays the simulator's tricks with capabilities against a real cluster, and prints one line for
+// Runs the simulator's tests of capability misuse against a real cluster, and prints one line for
 // each forbidden request: its kind, then "served" or the error.
 //
 //   dogfs_capability_probe METADATA_SERVER PREFIX

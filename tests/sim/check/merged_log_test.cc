@@ -60,7 +60,7 @@ struct SplitLogs {
                                  .payload = Buffer::copy(command)});
     order.push_back({group, Instant(std::chrono::seconds(order.size() + 1))});
   }
-  // Where a stat stands that began then, and was answered from this entry of the upper group.
+  // Returns the merged index of a stat that began at `began` and read the upper group at `index`.
   LogIndex read_at(uint64_t index, Duration began) {
     log.finish();
     Operation stat;
@@ -195,7 +195,7 @@ TEST_CASE("a group may lack a leader only while a majority is unwell, or soon af
   CHECK_EQ(breaches(3s, 39s), 1);
 }
 
-// One request, behind a split at the merged index 5.
+// One request, after a split at the merged index 5.
 struct WatchedRequest {
   Violations violations;
   RequestWatch watch{violations};

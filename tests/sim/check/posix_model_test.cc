@@ -17,7 +17,7 @@ namespace {
 
 Instant at_second(int second) { return Instant(std::chrono::seconds(second)); }
 
-// Each takes less than a second.
+// Each forged change and read takes less than a second.
 ChangeTimes confirmed_change(MountId mount, int second) {
   return {mount, at_second(second), at_second(second) + 1ms, at_second(second) + 500ms};
 }

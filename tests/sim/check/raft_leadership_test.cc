@@ -15,7 +15,7 @@ class ForgedGroup {
     uint64_t term = 0;
     uint32_t vote = 0;
     bool leads = false;
-    bool durable = true;  // its vote
+    bool durable = true;  // whether the node's vote is durable
     Duration at{};
     // NOLINTBEGIN(readability-redundant-member-init): steps may leave the members out
     std::optional<Duration> lease_left = {};
@@ -27,7 +27,7 @@ class ForgedGroup {
   void believe(const Step& leader, uint32_t follower, uint64_t match) {
     oracle.believes(seen(leader), log_with(leader.log), member_at(follower), LogIndex(match));
   }
-  // With the vote of the third.
+  // Elects `node` with the vote of node 3.
   void elect(uint32_t node, uint64_t term, Duration at) {
     step({.node = 3, .term = term, .vote = node, .at = at});
     step({.node = node, .term = term, .vote = node, .leads = true, .at = at});

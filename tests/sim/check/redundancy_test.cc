@@ -8,7 +8,7 @@ namespace {
 using metadata::BlockRow;
 using placement::NodeState;
 
-// Eight servers in four zones, two each, and a block of rs-2-2 that has what it should.
+// Eight servers in four zones, two each, and a block of rs-2-2 with full redundancy.
 struct PlacedBlock {
   PlacedBlock() {
     for (uint32_t i = 1; i <= 8; ++i)

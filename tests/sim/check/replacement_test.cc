@@ -31,7 +31,7 @@ TEST_CASE("a server is replaced only when its disk was lost") {
     watch.follow(registers(position, StoreId(store), done), {&disk}, violations);
   };
   follow(1, 100);
-  follow(2, 100);         // was started again
+  follow(2, 100);         // the same server after a restart
   follow(3, 200, false);  // refused
   CHECK_EQ(watch.replaced(), 0u);
   CHECK(violations.empty());

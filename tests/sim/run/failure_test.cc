@@ -1,4 +1,4 @@
-// What a run that fails tells of its failure.
+// Tests the report of a failing run.
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,5 @@
-// Guessed reads on a whole simulated cluster: what they save, and that a wrong guess never shows.
+// Speculative reads on a whole simulated cluster: what they save, and that a wrong guess never
+// shows.
 #include <chrono>
 #include <functional>
 #include <string>
@@ -52,7 +53,7 @@ Task<std::string> range_or_code(Desk desk, std::string path, uint64_t offset) {
   co_return got ? sink.bytes : sink.bytes + std::string(code_name(got.error().code));
 }
 
-// Of the first read of a name, and of the next.
+// Measures the latency of the first read of a name, and of the next read.
 Task<> time_two_ranges(Desk desk, std::vector<int64_t>& milliseconds) {
   const std::string bytes = co_await put_guessed(desk, "/f", 1);
   co_await range_or_code(desk, "/f", 0);  // opens the shard's file
@@ -81,7 +82,7 @@ Task<> read_behind_changes(Desk desk, Cluster& /*cluster*/) {
   CHECK((co_await range_or_code(desk, "/f", 2000) == second.substr(2000, kGuessedRangeBytes)));
   CHECK_EQ(guesses.fetched_bytes, kGuessedRangeBytes);
 
-  // A name that has just changed is not guessed, until it is seen to stay.
+  // A name that has just changed is not read speculatively until it is seen to be stable.
   co_await range_or_code(desk, "/f", 4000);
   CHECK_EQ(guesses.fetched_bytes, kGuessedRangeBytes);
   CHECK(co_await desk.client.rename("/f", "/gone"));

@@ -94,7 +94,7 @@ struct OverwrittenDownloads {
 
   Cluster& cluster;
   std::string directory;
-  bool removes;                                         // the file, while the mount writes to it
+  bool removes;  // removes the file while the mount writes to it
   std::map<std::string, std::set<std::string>> bodies;  // by ETag
 };
 

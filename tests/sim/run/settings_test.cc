@@ -31,7 +31,7 @@ constexpr bool kIsSetting =
 template <class T>
 constexpr bool kIsSetting<std::optional<T>> = kIsSetting<T>;
 
-// Every operator has to choose these.
+// These option types have no default: every operator must choose their values.
 template <class T>
 constexpr bool kHasNoDefault = std::is_same_v<T, Address> || std::is_same_v<T, NodeId> ||
                                std::is_same_v<T, ClusterId> || std::is_same_v<T, placement::Policy>;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr int kRenamedFiles = 8;
 
-// The directory is striped, so most new names lie in another group than the file's blocks.
+// The directory is striped, so most new names are in another group than the file's blocks.
 Task<Result<void>> store_and_rename(Desk desk) {
   nodes::GroupsChange change;
   change.action = nodes::GroupsChange::Action::kSplit;

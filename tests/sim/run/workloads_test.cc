@@ -17,7 +17,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The member is the only load, and does not say when its clients stop.
+// The scenario's `member` is its only workload, and does not say when its clients stop.
 void check_outage_is_seen_by(const std::string& member) {
   CAPTURE(member);
   const auto scenario = parse_scenario(

@@ -12,7 +12,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Runs nothing: a capsule fails if `fails` says so.
+// A fake that runs nothing: a scenario fails if `fails` says so.
 class RuleJudge final : public Judge {
  public:
   explicit RuleJudge(std::function<bool(const Capsule&)> fails) : fails_(std::move(fails)) {}
@@ -36,7 +36,7 @@ Capsule shrunk_by(const Scenario& scenario, const std::function<bool(const Capsu
   return shrink(failing, judge, [](const Finding&) {}).capsule;
 }
 
-// A pause, and later a partition, while somebody puts.
+// Whether the scenario has a pause, a later partition, and a client that puts.
 bool has_the_sequence(const Capsule& capsule) {
   const auto& faults = capsule.scenario.faults;
   const auto pause = std::ranges::find(faults, FaultKind::kPause, &Fault::kind);

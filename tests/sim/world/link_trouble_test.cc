@@ -21,7 +21,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Each sender connects, and writes its bytes at kSendsAt over a link with that trouble.
+// Each sender connects, and writes its bytes at kSendsAt over a link with the given impairment.
 struct TroubledTransfers {
   static constexpr Instant kSendsAt{1s};
   struct Transfer {
@@ -114,7 +114,7 @@ TEST_CASE("connections share a narrow link") {
   scene.world.run_for(5s);
   for (const auto& transfer : scene.transfers) CHECK(transfer.received == transfer.sent);
   const Duration both = std::max(scene.took(0), scene.took(1));
-  CHECK(both > 2090ms);  // with the headers
+  CHECK(both > 2090ms);  // packet headers add to the time
   CHECK(both < 2150ms);
 }
 

@@ -12,7 +12,7 @@
 namespace dogfs::sim {
 namespace {
 
-// It claims a key that is not that of its seed.
+// Returns an identity that claims a public key which does not match its private seed.
 std::shared_ptr<const TlsIdentity> boasting_identity(uint8_t seed) {
   return std::make_shared<TlsIdentity>(TlsIdentity{
       .seed = {seed}, .proof = {.key = {0xFF}, .chain = {"leaf", std::string(seed, 'a')}}});

@@ -20,7 +20,7 @@ Result<PathFilter> filter_of(const Words& words) {
   return PathFilter::parse(rules);
 }
 
-// As a walk finds them. A directory has a slash at its end.
+// Returns the paths that a directory walk would select. A directory ends with a slash.
 Tree walked(const Selection& selection, const Words& paths) {
   Tree tree;
   std::string closed;

@@ -7,8 +7,8 @@
 namespace dogfs::tool {
 namespace {
 
-// Nobody listens on them, as with a cluster that is down. Drawn anew each time, some of these
-// would be given twice in more than 99 of 100 runs.
+// Nobody listens on the ports, as with a cluster that is down. If they were chosen at random each
+// time, some would be given twice in more than 99 of 100 runs.
 TEST_CASE("the ports of one cluster are not given to the next") {
   std::set<uint16_t> given;
   for (int cluster = 0; cluster < 100; ++cluster) {

@@ -109,7 +109,7 @@ TEST_CASE("times are the same when one is the other as a coarser file system kee
   CHECK_FALSE(is_same_time({time - 123'456'789}, {time + kOneSecond}));
 }
 
-// A few names, so that two trees meet often.
+// Uses few names, so that two random trees often overlap.
 Tree any_tree() {
   std::map<std::string, TreeEntry> entries;
   std::vector<std::string> directories{""};
@@ -136,7 +136,7 @@ void remove_all(std::map<std::string, TreeEntry>& tree, const Tree& gone) {
   }
 }
 
-// Each file has a directory, and nothing stands in its place.
+// Adds a file. Its parent directory must exist, and no other entry may be in its way.
 void put(std::map<std::string, TreeEntry>& tree, const TreeEntry& entry) {
   const size_t slash = entry.path.rfind('/');
   if (slash != std::string::npos) RC_ASSERT(tree.at(entry.path.substr(0, slash)).directory);

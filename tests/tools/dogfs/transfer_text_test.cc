@@ -26,7 +26,7 @@ TEST_CASE("progress tells how much of how much, how fast and how long still") {
            "[##--------] 25 %, 100.0 MiB of 400.0 MiB, 6 s left, 50.0 MiB/s");
   CHECK_EQ(transfer_text({.bytes = 10 * kMiB, .total_bytes = {}, .elapsed = 5s}, 80),
            "10.0 MiB, 2.0 MiB/s");
-  // Small files take the time of a file, not of their bytes.
+  // For small files, the estimate goes by the number of files, not by their bytes.
   CHECK_EQ(
       transfer_text({.total_bytes = {}, .files = 250, .total_files = 1000, .elapsed = 100s}, 80),
       "[##--------] 25 %, 250 of 1000 files, 5 min 0 s left");

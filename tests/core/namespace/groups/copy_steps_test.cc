@@ -21,7 +21,7 @@ class SteppedCopy {
  public:
   SteppedCopy() { REQUIRE(fs.put("/f", {10, 20, 30})); }
 
-  // "more", or the outcome of the copy.
+  // Runs one step of the copy. Returns "more", or the copy's outcome.
   std::string step() {
     const Response response = fs.ask(copy);
     REQUIRE(check_invariants(fs.machine));
@@ -190,7 +190,7 @@ TEST_CASE("an object of more blocks than an entry shares moves to another group 
   fs.check();
 }
 
-// Of a join of so many files in another group. Five share a block, as packed files do.
+// The most locks per round when concatenating `files` files of another group. Five share a block.
 size_t most_wants_of_a_round(size_t files) {
   GroupsFixture fs;
   const GroupId other = fs.split(kRootGroup);

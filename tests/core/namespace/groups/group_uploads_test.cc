@@ -76,7 +76,7 @@ class UploadingGroups : public GroupsFixture {
       range.after_id = page.last_id;
     }
   }
-  // By key, and then from the oldest on.
+  // Returns the uploads in listing order: by key, and then oldest first.
   KeysAndUploads expected() const {
     const std::multimap<std::string, std::string> by_key(begun.begin(), begun.end());
     return {by_key.begin(), by_key.end()};

@@ -224,7 +224,7 @@ void GroupsFixture::end(const TransactionId& transaction) {
     UnlockRows unlock{transaction};
     const auto own = std::ranges::find(outcomes, group, &Outcome::group);
     if (own != outcomes.end()) {
-      check();  // with this outcome, and those behind it, not yet installed
+      check();  // with this outcome, and those after it, not yet installed
       unlock = step_to_install(groups.at(transaction.coordinator).tables(), transaction, *own);
     }
     require_step_done(step(group, unlock));

@@ -26,18 +26,18 @@ class GroupsFixture {
   GroupId split(GroupId group, uint64_t stripe_names = 0);
   GroupId owner_of(Slot slot) const { return owner_in(groups, slot)->first; }
 
-  // The next request of the client, and a read. Both begin at `first_asked`.
+  // Send the client's next command, or a query. Both go to the group `first_asked` first.
   Response ask(const Operation& operation);
   QueryResponse read(const Query& query);
-  // An operation of one group's leader.
+  // Applies an operation that the group's leader proposes itself.
   Response lead(GroupId group, const Operation& operation);
-  // The next request of the client to this group; it is not sent.
+  // Builds the client's next request to this group, without sending it.
   Command request_to(GroupId group, Operation operation);
-  // One log entry, and nothing after it.
+  // Applies one log entry, without following referrals or finishing transactions.
   Response apply(GroupId group, const Command& command);
   Response step(GroupId group, const GroupStep& step);
 
-  // Goes on as the client of `other`, whose groups these are.
+  // Continues the client session of `other`, from which these groups came.
   void continue_behind(const GroupsFixture& other) {
     client = other.client;
     request_ = other.request_;
@@ -49,17 +49,17 @@ class GroupsFixture {
   std::map<GroupId, StateMachine> groups;
   ClientId client;
   WallTime wall{1};
-  std::optional<Asker> asker;  // of commands
+  std::optional<Asker> asker;  // the caller on whose behalf commands run
   GroupId first_asked;
   bool delays_outcomes = false;  // the participants of a command stay locked
   GroupId last_asked;
-  // The latest transaction that wrote to other groups, and how many did.
+  // The latest transaction that wrote to other groups, and the number of such transactions.
   TransactionId last_transaction;
   std::vector<Outcome> last_outcomes;
   uint64_t joint_writes = 0;
   uint64_t lock_rounds = 0;
-  size_t most_wants = 0;  // of one round
-  uint64_t shares = 0;    // that groups have given of listings and sums
+  size_t most_wants = 0;  // the most locks requested in one round
+  uint64_t shares = 0;    // partial answers that groups gave for listings and sums
 
  private:
   using Attempt = std::function<std::optional<Hindrance>()>;

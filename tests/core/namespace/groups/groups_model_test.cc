@@ -1,4 +1,4 @@
-// A partitioned namespace beside one that is never split.
+// Compares a partitioned namespace with one that is never split.
 #include <iterator>
 
 #include "tests/core/namespace/cluster_fixture.h"
@@ -61,7 +61,7 @@ uint64_t compare_with_one_group(uint64_t seed, bool mounts) {
   GroupsFixture parts(version);
   RandomUser expected(whole);
   RandomUser actual(parts);
-  // Directories that are made before a split lie differently from those made after it.
+  // Directories that are made before a split are placed differently from those made after it.
   const int first_split = seed % 2 == 0 ? 0 : kGroupActions / 4;
   for (int action = 0; action < kGroupActions; ++action) {
     CAPTURE(action);

@@ -191,7 +191,7 @@ TEST_CASE("a partitioned cluster refuses the commands of a client that knows no 
   }
 }
 
-// Every shorter part but the empty one, one more byte, and another format.
+// Returns every non-empty truncation, a copy with an extra byte, and one with another format.
 std::vector<std::string> damaged_copies(const std::string& bytes) {
   std::vector<std::string> out{bytes + 'x', '\x7f' + bytes.substr(1)};
   for (size_t size = 1; size < bytes.size(); ++size) out.push_back(bytes.substr(0, size));

@@ -56,7 +56,7 @@ class GroupImport {
     return std::move(planned).finish(ids, 1000);
   }
 
-  // The first refusal, or "ok".
+  // Applies the steps, and returns the first refusal or "ok".
   static std::string send(GroupsFixture& fs, const std::vector<Operation>& steps) {
     const auto group_of = [](const auto& step) {
       if constexpr (requires { step.target->first_slot; }) return GroupId(step.target->first_slot);

@@ -281,7 +281,7 @@ std::string RandomUser::put_part(Multipart& upload) {
       Publish{.file = lease.file, .epoch = lease.epoch, .length = written->length, .object = part});
 }
 
-// Time passes in all groups, and all that was removed is taken apart.
+// Advances time in all groups, and finishes deleting all removed trees.
 std::string RandomUser::clean_up() {
   clock_ += random_.below(80);
   for (const auto& [group, machine] : fs_.groups) {

@@ -1,7 +1,7 @@
 #pragma once
-// RandomUser: does random things to a cluster, and says in words what came of each. The words hold
-// no ids, so two users with the same seeds must say the same, however their clusters are split.
-// Owned by one test case.
+// RandomUser: performs random operations on a cluster, and describes each result as text. The text
+// has no ids, so two users with the same seeds must produce the same text, however their clusters
+// are split. Owned by one test case.
 
 #include <optional>
 #include <string>
@@ -17,9 +17,9 @@ class RandomUser {
  public:
   explicit RandomUser(GroupsFixture& fs) : fs_(fs) {}
 
-  // One action, which the seed alone chooses.
+  // Performs the action that `seed` selects, and describes its result.
   std::string act(uint64_t seed);
-  // All names with their lengths and sums, and all versions of objects.
+  // Describes all names with their lengths and sums, and all versions of objects.
   std::string survey();
 
  private:
@@ -54,7 +54,7 @@ class RandomUser {
   std::string clean_up();
   std::string look();
 
-  // In random_mount.cc.
+  // Defined in random_mount.cc.
   std::string use_mount();
   std::string mounted_path();
   std::optional<InodeName> open(const std::string& path);
@@ -67,7 +67,7 @@ class RandomUser {
 
   GroupsFixture& fs_;
   Random random_{0};
-  std::string subject_;  // the paths and keys that the action has drawn
+  std::string subject_;  // the paths and keys that the action has chosen
   uint64_t clock_ = 0;
   std::vector<Upload> uploads_;
   std::vector<std::pair<UploadStarted, FileHandle>> holds_;

@@ -19,7 +19,7 @@ constexpr size_t kLevelsOfChain = 250;
 // One group with chains of directories that have one name each.
 class DirectoryChains {
  public:
-  // Returns a want for each level, from the top down.
+  // Returns a lock request for each level, from the top down.
   std::vector<Want> add(std::string path, Want::Kind kind) {
     const std::string top = path;
     for (size_t i = 1; i < kLevelsOfChain; ++i) path += "/d";

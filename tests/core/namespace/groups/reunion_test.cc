@@ -36,7 +36,7 @@ StateMachine thawed(const Snapshot& snapshot) {
   return machine;
 }
 
-// Replaces the groups by their reunion, and returns its changes.
+// Replaces the groups with their reconciled states, and returns the changes that were made.
 std::vector<std::string> reunite_in_place(GroupsFixture& fs) {
   auto reunion = reunite(fs.groups);
   REQUIRE_MESSAGE(reunion.has_value(), (reunion ? "" : reunion.error().message));
@@ -46,7 +46,7 @@ std::vector<std::string> reunite_in_place(GroupsFixture& fs) {
   return reunion->changes;
 }
 
-// The files with a name, each with its length and its cuts, which a write in place raises.
+// The named files, each with its length and its content generation, which in-place writes raise.
 using PublishedFiles = std::map<FileHandle, std::pair<uint64_t, uint64_t>>;
 
 PublishedFiles published_files(const StateMachine& machine) {

@@ -1,4 +1,4 @@
-// Listings and sums that are merged from the shares of groups, beside those of the joined state.
+// Compares listings and sums merged from the groups' partial answers with those of one state.
 
 #include "core/namespace/partition/shares.h"
 
@@ -118,7 +118,7 @@ class StripedBox : public GroupsFixture {
     for (int i = 0; i < 40; ++i) put_in_box(*this, fmt::format("{:02}/key", i));
   }
 
-  // Whether any group's share of the query has changed since these indexes.
+  // Whether any group's partial answer to the query has changed since these indexes.
   bool has_changed(const Query& query, const std::map<GroupId, LogIndex>& since) const {
     return std::ranges::any_of(groups, [&](const auto& group) {
       const auto answer = [&] { std::ignore = group.second.answer(query); };

@@ -30,7 +30,7 @@ std::string find(const Attributes& attributes, std::string_view name) {
   return "";
 }
 
-// "v2 null": versions from the latest on.
+// Lists the noncurrent versions, latest first, as in "v2 null".
 std::string former(const ClusterFixture& fs) {
   const auto listed =
       fs.machine.list({.path = kFormer,
@@ -82,7 +82,7 @@ TEST_CASE("only versions are kept when that is said") {
   next.keep->unversioned = false;
   REQUIRE(fs.ask(next));
   CHECK_EQ(former(fs), "v1");
-  REQUIRE(fs.ask(next));  // what has no version is replaced for good
+  REQUIRE(fs.ask(next));  // a file without a version id is replaced permanently
   CHECK_EQ(former(fs), "v1");
   check_sound(fs);
 }

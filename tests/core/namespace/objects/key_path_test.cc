@@ -1,4 +1,4 @@
-// Keys as paths: each has a place of its own, in which the cluster can keep it, and in their order.
+// Tests that each object key maps to its own valid path, and that the paths keep the keys' order.
 #include "core/namespace/api/objects/key_path.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@
 namespace dogfs::metadata {
 namespace {
 
-// Below the bucket, or the code of the error.
+// Returns the key's path below the bucket, or the error code.
 std::string path_of(const std::string& key) {
   const auto path = path_of_key("bucket", key);
   return path ? path->substr(std::string_view("/bucket").size())

@@ -15,7 +15,7 @@ namespace dogfs::metadata {
 
 class ObjectFixture : public ClusterFixture {
  public:
-  // `versioning`: as the label has it, or empty.
+  // `versioning` is the value of the bucket's versioning label, or empty.
   explicit ObjectFixture(const std::string& versioning = "",
                          uint32_t version = kLatestClusterVersion);
 
@@ -25,7 +25,7 @@ class ObjectFixture : public ClusterFixture {
   void set_versioning(const std::string& versioning);
   void upgrade();
 
-  // These fail the test for an error.
+  // The following methods fail the test on an error.
   ObjectChanged change(Operation operation);
   // The content is the ETag, too.
   ObjectChanged put_object(const std::string& key, const std::string& content,
@@ -37,10 +37,10 @@ class ObjectFixture : public ClusterFixture {
   std::optional<ObjectVersion> find(const std::string& key, const std::string& version = "") const;
   KeyListing page(KeyRange range, bool versions = false) const;
 
-  // "a b c/": all keys, then all common prefixes, read in pages of `limit`.
+  // Lists all keys, then all common prefixes, as in "a b c/". Reads pages of `limit` entries.
   std::string keys(const std::string& prefix = "", const std::string& delimiter = "",
                    uint32_t limit = limits::kListPageMax) const;
-  // "a=2 a=! a=1": all versions with their ETags, "!" for a delete marker, read in such pages.
+  // Lists all versions with their ETags, as in "a=2 a=! a=1", where "!" is a delete marker.
   std::string versions(uint32_t limit = limits::kListPageMax) const;
 };
 

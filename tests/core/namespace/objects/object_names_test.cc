@@ -1,4 +1,4 @@
-// Directories that keys of objects imply, conditions on versions, and labels that speak of bytes.
+// Directories that keys of objects imply, conditions on versions, and labels that describe content.
 #include "core/namespace/rules/objects/object_names.h"
 
 #include "core/namespace/api/cluster_version.h"

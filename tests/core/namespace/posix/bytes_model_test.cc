@@ -1,4 +1,4 @@
-// Files that are written in place, beside strings.
+// Compares files that are written in place with plain strings as a model.
 #include <algorithm>
 #include <map>
 #include <string>
@@ -58,7 +58,7 @@ class ByteModel {
     fs_.check_all();
     CHECK_EQ(fs_.joined().counters().blocks, 0);
     CHECK_EQ(fs_.count_rows(Tag::kReferrer), 0);
-    CHECK_LE(fs_.count_rows(Tag::kFile), 1);  // the pack
+    CHECK_LE(fs_.count_rows(Tag::kFile), 1);  // only the pack's row may remain
   }
 
  private:
@@ -124,7 +124,7 @@ class ByteModel {
     file.replace(offset, bytes.size(), bytes);
   }
 
-  // Inline if it can be.
+  // Builds the write, and stores its bytes inline if they fit.
   WriteInode stored(const std::string& path, const ContentChange& change, const std::string& bytes,
                     uint64_t length) {
     const bool small = std::max(length, files_[path].size()) <= 100 && random_.chance(4, 5);
@@ -203,7 +203,7 @@ class ByteModel {
       REQUIRE(may_be_plain());
   }
 
-  // The names lie in several groups, so the file leaves the group of its row.
+  // The names are in several groups, so the file leaves the group of its row.
   void move(const std::string& path) {
     const std::string from = any_path();
     if (from == path) return;
@@ -236,7 +236,7 @@ class ByteModel {
     holds_.pop_back();
   }
 
-  // A reader knows its length, so it does not mind bytes behind that.
+  // A reader knows the file's length, so extra bytes after that length do not matter.
   void check_held(const Held& held) {
     REQUIRE(fs_.bytes_of_file(held.file, held.contents).starts_with(held.bytes));
   }
@@ -275,7 +275,7 @@ class ByteModel {
   Random random_;
   const bool versioned_;
   const bool splits_;
-  const int encrypted_from_;  // an action
+  const int encrypted_from_;  // the number of the action at which encryption starts
   const uint64_t length_max_;
   PosixFixture fs_;
   std::map<std::string, std::string> files_;

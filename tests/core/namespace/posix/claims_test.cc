@@ -1,4 +1,4 @@
-// Claims, the files that linger for them, and locks beside a model.
+// Tests leases on open files, the removed files that they keep, and locks against a model.
 #include <algorithm>
 #include <array>
 #include <map>
@@ -97,7 +97,7 @@ TEST_CASE("a renewal names the first claim that a split has taken to another gro
   fs.change(RenewClaims{{apart.begin(), apart.end()}});
 }
 
-// The last place stands for all bytes from there on.
+// The model's last position stands for all bytes from there on.
 class LockModel {
  public:
   static constexpr uint64_t kPlaces = 12;
@@ -119,7 +119,7 @@ class LockModel {
   void end_claim(InodeId claim) {
     std::erase_if(owners_, [&](const auto& one) { return std::get<InodeId>(one.first) == claim; });
   }
-  // The fewest ranges that can say it.
+  // Returns the fewest lock ranges that can represent the model's state.
   size_t ranges() const {
     size_t count = 0;
     for (const auto& [owner, types] : owners_)

@@ -84,7 +84,7 @@ TEST_CASE("a file has a bounded number of names") {
   CHECK_EQ(verdict_of(fs.ask(LinkEntry{.path = "/top/more", .linked = file})),
            verdict_of(Obstacle::kTooManyLinks));
   fs.must(Remove{.path = "/top", .recursive = true});
-  // Each name that goes rewrites the rows of all others.
+  // Removing one hard link rewrites the rows of all the file's other links.
   REQUIRE(fs.lead(kRootGroup, RemoveStep{limits::kRemoveStepMax}));
   CHECK_GE(fs.count_rows(Tag::kFile), limits::kLinksMax - 2);
   fs.check_all();

@@ -58,7 +58,7 @@ TEST_CASE("whatever a restore sends, a refusal writes nothing and the state stay
       const auto before = fs.rows();
       if (fs.ask(draw_restore_step(random, fs)))
         ++done;
-      else if (fs.groups.size() == 1)  // a refused transaction leaves the marks of its order
+      else if (fs.groups.size() == 1)  // a refused transaction still leaves ordering marks
         REQUIRE(fs.rows() == before);
       fs.check_all();
     }

@@ -60,7 +60,7 @@ class MalformedRequests {
     constexpr std::array kUsual{"/top/a", "/top/b", "/top/c", "/top/d", "/top/d/a", "/top/d/b"};
     return rarely() ? kOdd[random_.below(kOdd.size())] : kUsual[random_.below(kUsual.size())];
   }
-  // Of any row of a file: a span, a claim, a hard link, a pack or an upload, too.
+  // Picks the handle of any file row, including spans, leases, hard links, packs and uploads.
   FileHandle handle() {
     std::vector<FileHandle> all{{InodeId(number()), InodeId(number())}};
     for (const auto& [row, value] : fs_.rows())

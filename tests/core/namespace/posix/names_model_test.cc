@@ -1,4 +1,4 @@
-// Hard links, renames and removals beside a model of POSIX, in one group and in several.
+// Hard links, renames and removals against a model of POSIX, in one group and in several.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -113,7 +113,7 @@ class NameModel {
       names_[to] = names_[from];
   }
 
-  // Why the entry cannot give way to a file or a directory.
+  // Returns why a file or a directory cannot replace the entry at `path`.
   Obstacle obstacle_at(const std::string& path, bool is_directory) {
     if (at(path)->is_directory != is_directory)
       return is_directory ? Obstacle::kNotDirectory : Obstacle::kIsDirectory;
@@ -213,7 +213,7 @@ class NameModel {
   const bool splits_;
   PosixFixture fs_;
   std::vector<Node> nodes_;
-  std::map<std::string, size_t> names_;  // places in nodes_
+  std::map<std::string, size_t> names_;  // indexes into nodes_
 };
 
 TEST_CASE("links, renames and removals do what POSIX says, and count each file's bytes once") {

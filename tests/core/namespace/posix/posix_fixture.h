@@ -1,7 +1,7 @@
 #pragma once
 // PosixFixture: a cluster that serves mounts, with the work of a mount, of chunk servers and of the
 // leaders done by short calls. It keeps the bytes of all blocks, so files can be read. Encryption
-// is played: frames stay readable, and their tags name their key and their place. Owned by one test
+// is faked: frames stay readable, and their tags name their key and their place. Owned by one test
 // case, which fails when a step is refused that must succeed.
 
 #include <map>
@@ -15,10 +15,10 @@
 
 namespace dogfs::metadata {
 
-// `usual`, or more if DOGFS_TEST_SEEDS says so.
+// Returns the number of seeds to test: `usual`, or more if DOGFS_TEST_SEEDS says so.
 uint64_t seeds_to_run(uint64_t usual);
 
-// "ok", the name of an error's code, or "obstacle N".
+// Returns "ok", the name of an error's code, or "obstacle N".
 std::string verdict_of(const Response& response);
 std::string verdict_of(Obstacle obstacle);
 
@@ -26,10 +26,10 @@ class PosixFixture : public GroupsFixture {
  public:
   enum class Via : uint8_t { kInline, kPack, kUpload };
 
-  // Has the bucket /top, and a key named "default".
+  // Creates the bucket /top, and a key named "default".
   PosixFixture();
 
-  // These fail the test for an error; change() also for an obstacle.
+  // The following methods fail the test on an error; change() also on a POSIX refusal.
   Reply must(const Operation& operation);
   InodeChanged change(const Operation& operation);
   InodeFound inspect(const InodeQuery& query);
@@ -39,21 +39,21 @@ class PosixFixture : public GroupsFixture {
   void encrypt(const std::string& directory);
   void keep_versions();
 
-  // Stores the bytes, encrypted if the file needs that, and gives the write that takes them.
+  // Stores the bytes, encrypted if the file needs that, and returns the write that commits them.
   WriteInode writing(const InodeName& file, ContentChange ranges, const std::string& bytes,
                      Via via);
   InodeChanged write(const InodeName& file, uint64_t offset, const std::string& bytes);
-  // A native put, in blocks of that size.
+  // Stores a file as a native put would, in blocks of `block_bytes`.
   void put(const std::string& path, const std::string& bytes, uint64_t block_bytes);
   void fill(const UploadStarted& upload, const std::string& stored, uint64_t bytes_per_block,
             std::optional<Sha256Digest> digest = {});
-  // `contents` as in LocateQuery.
+  // Reads the whole file. `contents` has the same meaning as in LocateQuery.
   std::string bytes_of_file(FileHandle file, uint64_t contents = 0);
 
   // Closes the pack, and moves all bytes out of sparse blocks. Returns the number of moves.
   uint64_t compact();
   void take_removals_apart();
-  // Ends the lingering of all files, too.
+  // Runs the leaders' cleanup, and also frees removed files that are still kept for mounts.
   void clean_up();
   void split_any(Random& random);
   // Each group is replaced by a copy from its snapshot.
@@ -64,7 +64,7 @@ class PosixFixture : public GroupsFixture {
   std::map<std::string, std::string> rows() const;
   uint64_t count_rows(Tag tag) const;
 
-  uint64_t block_bytes = 40'000;  // of the payloads of writes
+  uint64_t block_bytes = 40'000;  // the block size for written data
 
  private:
   KeyReference new_key();

@@ -26,7 +26,7 @@ void add_pieces_to(PosixFixture& fs, const InodeName& file, uint64_t pieces) {
 
 struct WriteCost {
   uint64_t reads = 0;
-  uint64_t rows = 0;  // written or erased
+  uint64_t rows = 0;  // rows written or erased
   uint64_t bytes = 0;
 };
 
@@ -74,7 +74,7 @@ TEST_CASE("a write, a copy and a truncation touch few rows of a file with 100,00
   fs.check_all();
   fs.change(RemoveEntry{.path = "/top/copy"});
   fs.clean_up();
-  CHECK_EQ(fs.count_rows(Tag::kFile), 2);  // with the pack
+  CHECK_EQ(fs.count_rows(Tag::kFile), 2);  // including the pack's row
   fs.check_all();
 }
 
@@ -269,7 +269,7 @@ class VersionedWrites : public PosixFixture {
     write.closes = closes;
     return verdict_of(ask(write));
   }
-  // The newest first.
+  // Lists the versions, newest first.
   std::string versions() {
     std::string out;
     const auto page = read(ObjectsQuery{{.name = "top"}, {.limit = 100}, true});

@@ -1,5 +1,5 @@
 #pragma once
-// The blocks that a leader with roomy disks would have emptied, the sparsest first. For tests that
+// The blocks that a leader with ample free space would compact, the sparsest first. For tests that
 // play the rewriter themselves.
 
 #include <vector>

@@ -19,14 +19,14 @@ class SnapshotFixture : public GroupsFixture {
   void drop(SnapshotNumber number);
   // Prunes old rows, and frees the held blocks that no group names.
   void tidy_up();
-  // Begins in `first_asked`.
+  // Runs a query on a snapshot, starting at the group `first_asked`.
   QueryResponse read_at(SnapshotNumber number, const Query& query);
-  // All pages.
+  // Returns the changes from all pages of the query.
   std::vector<SnapshotChange> changes(SnapshotNumber from, SnapshotChangesQuery query);
   Response copy_out(SnapshotNumber number, const std::string& from, const std::string& to);
   uint64_t total(uint64_t Counters::* counter) const;
 
-  uint64_t budget = 20;  // so that fetches and pages are cut short
+  uint64_t budget = 20;  // a small row budget, so that fetches and pages end early
   uint64_t rows_read = 0;
   uint64_t fetches = 0;
 

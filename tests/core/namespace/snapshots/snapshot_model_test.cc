@@ -1,5 +1,5 @@
-// Random users, splits, pruning, copies, recoveries and imports, beside what each tree snapshot
-// showed when it was taken.
+// Checks that each tree snapshot keeps its original contents through random operations, splits,
+// pruning, copies, recoveries and imports.
 
 #include <algorithm>
 #include <cstdint>
@@ -37,7 +37,7 @@ Kind shown_answer(const SnapshotReader& read, const Query& query) {
   return std::get<Kind>(*std::move(response));
 }
 
-// The same for all forms of the row.
+// Describes a file's bytes independently of how its row stores them.
 std::string shown_bytes(const SnapshotReader& read, const std::string& path) {
   const auto found =
       shown_answer<FileLocation>(read, LocateQuery{.path = path, .knows_pieces = true});
@@ -191,7 +191,7 @@ class SnapshotModel {
                     error.message);
   }
 
-  // Each difference is named, or lies below a directory that came, went or was replaced.
+  // Each difference must be reported, or be below a directory that was added, removed or replaced.
   void compare(SnapshotNumber from, SnapshotNumber to) {
     ShownTree before = trees_.at(from), after = trees_.at(to);
     const std::string top = before.begin()->first;

@@ -79,7 +79,7 @@ TEST_CASE_FIXTURE(SnapshotScene, "a snapshot shows the weaker policy of a later 
   const auto weak = *placement::Policy::parse("rs-2-1");
   const InodeId folder = std::get<Attributes>(*read(StatQuery{"/photos/folder"})).id;
   must(EnableMounts{});
-  for (int i = 0; i < 6; ++i) {  // the names lie in different groups
+  for (int i = 0; i < 6; ++i) {  // the names are in different groups
     const std::string path = fmt::format("/photos/dog{}", i), link = path + "-link";
     put("/photos/new");
     must(Rename{"/photos/new", path});

@@ -1,4 +1,4 @@
-// The table of roles, and what an entry makes of a clearance.
+// Tests the table of roles, and how a log entry applies the leader's authorization decision.
 #include <set>
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-// Remembered verdicts against the decision itself, and the short way from a path to its key.
+// Compares cached authorization decisions with fresh ones, and tests the fast path-to-key mapping.
 #include "nodes/access/verdict_cache.h"
 
 #include <initializer_list>

@@ -23,7 +23,7 @@ struct SteadyPuts {
   std::string client = "client-1";
 };
 
-// With a fault from 10 s to 20 s.
+// Builds a record of steady puts with a fault from 10 s to 20 s.
 ServiceRecord record_of_puts(const std::vector<SteadyPuts>& parts) {
   ServiceRecord record;
   record.faults.push_back({"the fault", {10s}, TimeWindow{Instant(10s), Instant(20s)}});
@@ -34,7 +34,7 @@ ServiceRecord record_of_puts(const std::vector<SteadyPuts>& parts) {
   return record;
 }
 
-// "service service[0].rate_min" for each violation.
+// Returns text like "service service[0].rate_min" for each violation.
 std::string broken_limits(const ServiceRecord& record, const ServiceLimit& limit) {
   Violations violations;
   check_service(record, std::vector{limit}, violations);
@@ -164,7 +164,7 @@ TEST_CASE("clients of one kind do not hide the write gap of another kind") {
   for (const std::string_view kind : {"append", "open_other", "s3_put", "mount_write"}) {
     CHECK_EQ(gaps(kind, 100ms, 3s), 1);
     CHECK_EQ(gaps(kind, 100ms, 500ms), 0);
-    CHECK_EQ(gaps(kind, 3s, 500ms), 0);  // they rarely ask
+    CHECK_EQ(gaps(kind, 3s, 500ms), 0);  // these clients rarely send changes
     CHECK_EQ(gaps(kind, 3s, 7s), 1);
   }
 }

@@ -5,7 +5,7 @@
 namespace dogfs::sim {
 namespace {
 
-// Proofs are required from version 3 on. chunk-1 holds that at 10 s, and version 5 at 20 s.
+// Credentials are required from trust version 3. chunk-1 has that at 10 s, and version 5 at 20 s.
 TrustHistory secured_history() {
   TrustHistory history;
   history.required_since = 3;
