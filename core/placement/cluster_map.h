@@ -85,9 +85,10 @@ struct Node {
   uint64_t free_bytes() const {
     return capacity_bytes > used_bytes ? capacity_bytes - used_bytes : 0;
   }
+  // validate_node() checks the enums, so that an unknown value fails only the map of a reply.
   void describe(auto& fields) {
     fields(1, "node", id);
-    fields(2, "kind", kind);
+    fields.any_value(2, "kind", kind);
     fields(3, "name", name);
     fields(4, "store", store);
     fields(5, "address", address);
@@ -95,10 +96,10 @@ struct Node {
     fields(7, "disks", disks);
     fields(8, "capacity_bytes", capacity_bytes);
     fields(9, "used_bytes", used_bytes);
-    fields(10, "state", state);
+    fields.any_value(10, "state", state);
     fields(11, "changed", changed);
     fields(12, "newest_version", newest_version);
-    fields(215, "slow", slow);
+    fields.any_value(215, "slow", slow);
   }
   bool operator==(const Node&) const = default;
 };

@@ -52,11 +52,25 @@ TEST_CASE("a node that cannot be is refused") {
   std::string bytes = to_wire(HeartbeatReply{.map = {{.nodes = {node}}}});
   bytes.replace(bytes.find("\xfa\x01"), 2, "\x81\x02");  // 257 must not be cut down to 1
   HeartbeatReply reply;
-  CHECK_FALSE(from_wire(bytes, reply));
+  REQUIRE(from_wire(bytes, reply));
+  CHECK_FALSE(validate(*reply.map));
   node.state = placement::NodeState::kLive;
   CHECK(received_map(node));
   node.address = "nowhere";
   CHECK_FALSE(received_map(node));
+}
+
+TEST_CASE("an unknown value in the map of a heartbeat's reply fails only the map") {
+  std::vector nodes(3, some_node());
+  nodes[0].kind = static_cast<placement::NodeKind>(9);
+  nodes[1].state = static_cast<placement::NodeState>(9);
+  nodes[2].slow = static_cast<placement::Slowness>(9);
+  for (const placement::Node& node : nodes) {
+    const auto reply = as_received(HeartbeatReply{.map = {{.nodes = {node}}}, .trust_stamp = 7});
+    REQUIRE(reply);
+    CHECK_EQ(reply->trust_stamp, 7u);
+    CHECK_FALSE(validate(*reply->map));
+  }
 }
 
 TEST_CASE("what a chunk server says of its disks and its compactions comes back as it was") {
@@ -64,7 +78,9 @@ TEST_CASE("what a chunk server says of its disks and its compactions comes back 
                             .name = "chunk-3",
                             .disks = {{.name = "disk-1", .failure = "gone", .used_bytes = 5}},
                             .compacted = {.blocks = 3, .bytes = 40'000}};
-  CHECK((as_received(MetadataStatusReply{.disks = {reports}}).value().disks.at(0) == reports));
+  MetadataStatusReply status;
+  status.disks = {reports};
+  CHECK((as_received(status).value().disks.at(0) == reports));
 }
 
 TEST_CASE("the texts of a disk are cut, and a failed disk always has a reason") {
