@@ -21,14 +21,18 @@ enum class Role : uint8_t;
 
 namespace dogfs::proto {
 
-// The master keys of one metadata server, as fingerprints.
-struct MasterKeyHolder {
-  NodeId node;
+// The master keys that a metadata server has and needs, as fingerprints.
+struct MasterKeyState {
   std::vector<uint64_t> stored;  // the keys in its key file or from its key command, in order
   std::vector<uint64_t> held;    // the keys in the server's memory
   std::string trouble;           // why its file or command could not be read
   uint64_t needed = 0;           // the key that the server's key ring needs; 0: the ring is empty
   bool current = false;  // the server's key ring has all changes that earlier leaders acknowledged
+};
+
+// A metadata server and its master keys.
+struct MasterKeyHolder : MasterKeyState {
+  NodeId node;
   void describe(auto& fields) {
     fields(1, "node", node);
     fields.fixed(2, "stored", stored, kAnyCount);
@@ -87,32 +91,36 @@ struct KnownLeader {
   }
 };
 
-// One server's view of itself and its group. Any member answers at once, so the view may be stale.
-struct MetadataStatusReply {
-  NodeId node;
-  std::string role;  // "leader", "follower", "candidate", "pre_candidate"
+// The part of a metadata server's status that is about the root group and the cluster.
+struct RootGroupStatus {
   Term term;
-  std::optional<KnownLeader> leader;
   LogIndex commit;
-  LogIndex applied;
   LogIndex last;
   LogIndex snapshot;
   ClusterId cluster;
   std::vector<MemberStatus> members;
+  bool joint = false;              // the Raft group is in joint consensus
+  std::vector<DiskReports> disks;  // of the chunk servers; only from the leader
+  trust::Mode security = {};
+  std::vector<GroupStatus> groups;            // from the leader of a partitioned cluster
+  std::vector<std::string> cut_off_gateways;  // "host:port" of gateways reaching no chunk server
+};
+
+// One server's view of itself and its group. Any member answers at once, so the view may be stale.
+struct MetadataStatusReply : RootGroupStatus {
+  NodeId node;
+  std::string role;  // "leader", "follower", "candidate", "pre_candidate"
+  std::optional<KnownLeader> leader;
+  LogIndex applied;
   StoreId store;
   std::string name;  // as the cluster map has it; empty when not known here
   std::string address;
-  bool joint = false;                  // the Raft group is in joint consensus
-  std::vector<DiskReports> disks;      // of the chunk servers; only from the leader
-  std::optional<RepairReport> repair;  // only from the leader
-  trust::Mode security = {};
-  uint64_t memory_bytes = 0;                  // resident; 0: not known
-  uint64_t memory_limit_bytes = 0;            // 0: not known
-  uint64_t memory_needed_bytes = 0;           // counted against the memory limit; 0: not known
-  bool overloaded = false;                    // the server has refused requests in the last seconds
-  std::vector<GroupStatus> groups;            // from the leader of a partitioned cluster
-  std::vector<MasterKeyHolder> key_holders;   // this server first; none from earlier releases
-  std::vector<std::string> cut_off_gateways;  // "host:port" of gateways reaching no chunk server
+  std::optional<RepairReport> repair;        // only from the leader
+  uint64_t memory_bytes = 0;                 // resident; 0: not known
+  uint64_t memory_limit_bytes = 0;           // 0: not known
+  uint64_t memory_needed_bytes = 0;          // counted against the memory limit; 0: not known
+  bool overloaded = false;                   // the server has refused requests in the last seconds
+  std::vector<MasterKeyHolder> key_holders;  // this server first; none from earlier releases
   void describe(auto& fields) {
     fields(1, "node", node);
     fields.utf8(2, "role", role);

@@ -122,21 +122,8 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
     co_return fail(Code::kNotLeader, "{} is {} in term {}", address.to_string(), reply.role,
                    reply.term);
   name_voters(reply.groups);
-  KeyCensus master_keys = key_census_in(reply);
-  co_return GroupView{.leader = reply.node,
-                      .term = reply.term,
-                      .commit = reply.commit,
-                      .last = reply.last,
-                      .snapshot = reply.snapshot,
-                      .joint = reply.joint,
-                      .cluster = reply.cluster,
-                      .security = reply.security,
-                      .members = std::move(reply.members),
-                      .disks = std::move(reply.disks),
-                      .repair = reply.repair.value_or(proto::RepairReport()),
-                      .groups = std::move(reply.groups),
-                      .master_keys = std::move(master_keys),
-                      .cut_off_gateways = std::move(reply.cut_off_gateways)};
+  co_return GroupView{reply, reply.node, reply.repair.value_or(proto::RepairReport()),
+                      key_census_in(reply)};
 }
 
 Task<Result<GroupView>> GroupAdmin::view() {

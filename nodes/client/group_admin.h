@@ -26,21 +26,10 @@ using GroupsChange = proto::ChangeGroupsRequest;
 using GroupsView = proto::ChangeGroupsReply;
 using ServersView = proto::ChangeServersReply;
 
-struct GroupView {
+struct GroupView : proto::RootGroupStatus {
   NodeId leader;
-  Term term;
-  LogIndex commit;
-  LogIndex last;
-  LogIndex snapshot;
-  bool joint = false;
-  ClusterId cluster{};
-  trust::Mode security = trust::Mode::kOff;
-  std::vector<GroupMember> members;
-  std::vector<proto::DiskReports> disks;  // of the chunk servers
   proto::RepairReport repair;
-  std::vector<GroupSummary> groups;  // of a partitioned cluster, this root group included
-  KeyCensus master_keys = {};        // of the members
-  std::vector<std::string> cut_off_gateways = {};  // that reach no chunk server, as "host:port"
+  KeyCensus master_keys = {};  // of the members
 
   // No change of the membership is under way.
   bool settled() const;

@@ -76,13 +76,9 @@ KeyHolding KeyHolder::holding(uint64_t master) const {
   return std::ranges::count(held, master) > 0 ? KeyHolding::kMemory : KeyHolding::kNone;
 }
 
-void KeyHolder::read(const proto::MasterKeyHolder& row) {
+void KeyHolder::read(const proto::MasterKeyState& row) {
   answers = true;
-  stored = row.stored;
-  held = row.held;
-  trouble = row.trouble;
-  needed = row.needed;
-  current = row.current;
+  static_cast<proto::MasterKeyState&>(*this) = row;
 }
 
 void KeyHolder::read(const metadata::KeyRingFound& found) {
@@ -90,10 +86,6 @@ void KeyHolder::read(const metadata::KeyRingFound& found) {
   trouble = found.trouble;
   held = found.masters;
   if (trouble.empty()) stored = held;
-}
-
-void KeyHolder::write(proto::MasterKeyHolder& row) const {
-  row = {node, stored, held, trouble, needed, current};
 }
 
 std::vector<uint64_t> masters_of_ring(const std::vector<metadata::RingKey>& ring) {

@@ -11,10 +11,8 @@
 #include "core/base/ids.h"
 #include "core/env/env.h"
 #include "core/namespace/api/encryption/ring_messages.h"
+#include "core/proto/admin_messages.h"
 
-namespace dogfs::proto {
-struct MasterKeyHolder;
-}
 namespace dogfs::rpc {
 class Client;
 }
@@ -27,23 +25,17 @@ class Ways;
 enum class KeyHolding : uint8_t { kUnknown, kNone, kMemory, kStored };
 std::string_view holding_name(KeyHolding holding);
 
-struct KeyHolder {
+struct KeyHolder : proto::MasterKeyState {
   NodeId node;
   std::string name;
   std::string address;
-  bool earlier_release = false;       // the server runs, but does not know the question
-  bool answers = false;               // the server answered, so the fields below are valid
-  std::vector<uint64_t> stored = {};  // the keys from its key file or command, in their order
-  std::vector<uint64_t> held = {};    // the keys in the server's memory
-  std::string trouble = {};           // why its file or command could not be read
-  uint64_t needed = 0;                // the master key that its copy of the ring needs
-  bool current = false;               // as MetadataGroup::is_current
+  bool earlier_release = false;  // the server runs, but does not know the question
+  bool answers = false;          // the server answered, so its MasterKeyState is valid
 
   KeyHolding holding(uint64_t master) const;
-  void read(const proto::MasterKeyHolder& row);
+  void read(const proto::MasterKeyState& row);
   // Reads the answer of a server of an earlier release.
   void read(const metadata::KeyRingFound& found);
-  void write(proto::MasterKeyHolder& row) const;
 };
 
 // The ring's distinct master keys, starting with that of its first key. A ring has several only

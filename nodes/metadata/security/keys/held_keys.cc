@@ -94,7 +94,8 @@ std::vector<uint64_t> HeldKeys::masters() const {
 }
 
 uint64_t HeldKeys::needed() const {
-  KeyCensus own{.holders = {{.answers = true, .stored = stored_, .held = held_}}};
+  KeyCensus own;
+  own.holders.emplace_back().read(proto::MasterKeyState{.stored = stored_, .held = held_});
   own.need_weakest(masters());
   return own.needed;
 }

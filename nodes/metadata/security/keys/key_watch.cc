@@ -24,7 +24,7 @@ bool looks_after_keys(trust::Role role) {
 
 void add_key_holder(KeyHolder holder, trust::Role caller, proto::MetadataStatusReply& reply) {
   if (!looks_after_keys(caller)) holder.trouble.clear();
-  if (holder.answers) holder.write(reply.key_holders.emplace_back());
+  if (holder.answers) reply.key_holders.push_back({holder, holder.node});
 }
 
 }  // namespace
