@@ -18,10 +18,6 @@ constexpr std::string_view kNewSuffix = ".new";
 // A batch at least.
 constexpr size_t kVerifiedAtOnce = limits::kAppendBatchBytesMax + kAppendBatchHeaderBytes;
 
-std::string log_path(const std::string& directory, const std::string& name) {
-  return directory.empty() ? name : directory + '/' + name;
-}
-
 }  // namespace
 
 AppendLog::AppendLog(Env& env, std::string path, AppendOrigin origin)
@@ -30,7 +26,7 @@ AppendLog::AppendLog(Env& env, std::string path, AppendOrigin origin)
 Task<Result<std::shared_ptr<AppendLog>>> AppendLog::create(Env& env, DirectorySync& names,
                                                            std::string directory,
                                                            AppendOrigin origin) {
-  const std::string path = log_path(directory, append_file_name(origin.identity.name));
+  const std::string path = disk_path(directory, append_file_name(origin.identity.name));
   const std::string temporary = path + std::string(kNewSuffix);
   std::shared_ptr<AppendLog> log(new AppendLog(env, path, origin));
   CO_TRY(file, co_await env.disk().open(temporary, OpenMode::kAlways));
@@ -49,7 +45,7 @@ Task<Result<std::shared_ptr<AppendLog>>> AppendLog::create(Env& env, DirectorySy
 
 Task<Result<std::shared_ptr<AppendLog>>> AppendLog::open(Env& env, std::string directory,
                                                          ShardIdentity identity) {
-  const std::string path = log_path(directory, append_file_name(identity.name));
+  const std::string path = disk_path(directory, append_file_name(identity.name));
   CO_TRY(file, co_await env.disk().open(path, OpenMode::kWrite));
   CO_TRY(scan, co_await scan_append_file(*file, identity));
   std::shared_ptr<AppendLog> log(new AppendLog(env, path, scan.origin));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/env/disk.h"
 #include "core/env/nursery.h"
 
 namespace dogfs::chunk {
@@ -10,10 +11,6 @@ namespace {
 
 constexpr std::string_view kDirectory = "appends";
 constexpr std::string_view kUnfinishedSuffix = ".new";
-
-std::string path_in(std::string_view directory, std::string_view name) {
-  return directory.empty() ? std::string(name) : fmt::format("{}/{}", directory, name);
-}
 
 }  // namespace
 
@@ -55,7 +52,7 @@ AppendLogs::AppendLogs(Env& env, std::string directory, ClusterId cluster)
 
 Task<Result<std::unique_ptr<AppendLogs>>> AppendLogs::open(Env& env, std::string directory,
                                                            ClusterId cluster) {
-  const std::string place = path_in(directory, kDirectory);
+  const std::string place = disk_path(directory, kDirectory);
   const auto made = co_await env.disk().make_directory(place);
   if (!made && !made.error().is(Code::kExists)) co_return fail(made.error());
   CO_TRY_VOID(co_await env.disk().sync_directory(directory));
@@ -70,9 +67,9 @@ Task<Result<void>> AppendLogs::recover() {
     if (const auto name = parse_append_file_name(file.name)) {
       logs_.emplace(*name, Entry());
     } else if (file.name.ends_with(kUnfinishedSuffix)) {
-      CO_TRY_VOID(co_await env_.disk().remove(path_in(directory_, file.name)));
+      CO_TRY_VOID(co_await env_.disk().remove(disk_path(directory_, file.name)));
     } else {
-      env_.log().warning("{} is no append log; left alone", path_in(directory_, file.name));
+      env_.log().warning("{} is no append log; left alone", disk_path(directory_, file.name));
     }
   }
   co_return co_await env_.disk().sync_directory(directory_);
@@ -171,7 +168,7 @@ Task<AppendLogs::Log> AppendLogs::remove_one(AppendOrigin origin) {
     co_await log->ended();
   }
   const auto before = directory_sync_.mark();
-  const auto removed = co_await env_.disk().remove(path_in(directory_, append_file_name(name)));
+  const auto removed = co_await env_.disk().remove(disk_path(directory_, append_file_name(name)));
   if (!removed && !removed.error().is(Code::kNotFound)) co_return fail(removed.error());
   CO_TRY_VOID(co_await directory_sync_.sync(before));
   logs_.erase(name);
@@ -225,7 +222,7 @@ Task<Result<void>> AppendLogs::verify_log(ShardName name, AppendLog::Pause pause
 
 // Reads the file of a log that is not open, and changes nothing.
 Task<Result<void>> AppendLogs::scan(ShardName name, AppendLog::Pause pause) {
-  CO_TRY(file, co_await env_.disk().open(path_in(directory_, append_file_name(name)),
+  CO_TRY(file, co_await env_.disk().open(disk_path(directory_, append_file_name(name)),
                                          OpenMode::kReadDevice));
   CO_TRY_VOID(co_await scan_append_file(*file, {cluster_, name}, {}, std::move(pause)));
   co_return Result<void>();

@@ -10,6 +10,7 @@
 #include "core/chunk/disks_directory.h"
 #include "core/chunk/emptied_directory.h"
 #include "core/env/deadline.h"
+#include "core/env/disk.h"
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
 
@@ -32,10 +33,6 @@ constexpr Duration kLookEvery = 1s;
 // up, for less.
 constexpr Duration kAnswerLimit = 25s;
 constexpr Duration kSpaceLimit = 1s;  // then what was known before will do
-
-std::string path_below(std::string_view directory, std::string_view name) {
-  return directory.empty() ? std::string(name) : fmt::format("{}/{}", directory, name);
-}
 
 bool speaks_against_shard(Code code) {
   return code == Code::kCorrupt || code == Code::kNotFound || code == Code::kIo;
@@ -79,7 +76,7 @@ const std::string& Disks::name(size_t index) const { return directories_[index]-
 Env& Disks::env(size_t index) { return directories_[index]->use->env; }
 const std::string& Disks::path(size_t index) const { return directories_[index]->place.path; }
 std::string Disks::path(size_t index, std::string_view file) const {
-  return path_below(path(index), file);
+  return disk_path(path(index), file);
 }
 void Disks::set_draining(size_t index, bool draining) { directories_[index]->draining = draining; }
 bool Disks::draining(size_t index) const {
@@ -179,7 +176,7 @@ Task<Result<void>> Disks::prepare() {
   Directory& first = *directories_.front();
   if (first.space.free_bytes >= kRoomToJoin) co_return Result<void>();
   Disk& disk = first.use->env.disk();
-  const std::string probe = path_below(first.place.path, kProbeFile);
+  const std::string probe = disk_path(first.place.path, kProbeFile);
   const auto fits = co_await write_and_read(disk, probe, Buffer::copy(std::string(kRoomToJoin, 0)));
   co_await disk.remove(probe);
   if (fits) co_return Result<void>();
@@ -395,8 +392,8 @@ Task<Result<void>> Disks::try_out(Directory& directory, uint32_t attempts) {
   for (uint32_t i = 0; i < attempts; ++i) {
     if (i > 0) co_await env_.sleep(kProbeEvery);
     const std::string pattern(kProbeBytes, static_cast<char>('a' + i));
-    works = co_await write_and_read(disk, path_below(path, kProbeFile), Buffer::copy(pattern));
-    if (works) works = co_await disk.sync_directory(path_below(path, kProbedDirectory));
+    works = co_await write_and_read(disk, disk_path(path, kProbeFile), Buffer::copy(pattern));
+    if (works) works = co_await disk.sync_directory(disk_path(path, kProbedDirectory));
     if (works || is_shortage(works.error())) co_return Result<void>();
   }
   co_return works;

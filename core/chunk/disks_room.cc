@@ -6,6 +6,7 @@
 #include "core/base/limits.h"
 #include "core/chunk/disks.h"
 #include "core/chunk/disks_directory.h"
+#include "core/env/disk.h"
 
 namespace dogfs::chunk {
 namespace {
@@ -47,8 +48,7 @@ Task<Result<void>> Disks::Directory::try_room(uint64_t bytes) {
     if (writer) co_await (*writer)->abort();
   }
   Disk& guarded = use->guard;
-  const std::string path =
-      place.path.empty() ? std::string(kRoomFile) : fmt::format("{}/{}", place.path, kRoomFile);
+  const std::string path = disk_path(place.path, kRoomFile);
   CO_TRY(file, co_await guarded.open(path, OpenMode::kAlways));
   CO_TRY_VOID(co_await guarded.remove(path));
   co_return co_await file->extend(0, bytes);

@@ -17,10 +17,6 @@ constexpr std::string_view kShardsDirectory = "shards";
 constexpr std::string_view kAppendsDirectory = "appends";  // append_logs.h
 constexpr size_t kIdentityBytesMax = 4096;
 
-std::string join(std::string_view directory, std::string_view name) {
-  return directory.empty() ? std::string(name) : fmt::format("{}/{}", directory, name);
-}
-
 std::string parent_of(std::string_view path) {
   const size_t slash = path.rfind('/');
   return std::string(slash == std::string_view::npos ? "" : path.substr(0, slash));
@@ -43,7 +39,7 @@ Task<Result<void>> make_directories(Disk& disk, std::string directory) {
     if (!is_there_or_made(made)) co_return made;
     CO_TRY_VOID(co_await disk.sync_directory(parent_of(directory)));
   }
-  const auto made = co_await disk.make_directory(join(directory, kShardsDirectory));
+  const auto made = co_await disk.make_directory(disk_path(directory, kShardsDirectory));
   if (!is_there_or_made(made)) co_return made;
   co_return co_await disk.sync_directory(directory);
 }
@@ -58,8 +54,8 @@ Task<Result<void>> write_synced(Disk& disk, std::string path, Buffer bytes) {
 // Replaces `name` durably, or leaves what is there.
 Task<Result<void>> write_one_identity(Disk& disk, std::string directory, std::string name,
                                       StoreIdentity identity) {
-  const std::string fresh = join(directory, kNewIdentityFile);
-  const std::string path = join(directory, name);
+  const std::string fresh = disk_path(directory, kNewIdentityFile);
+  const std::string path = disk_path(directory, name);
   CO_TRY_VOID(co_await write_synced(disk, fresh, Buffer::take(encode_identity(identity))));
   CO_TRY_VOID(co_await disk.rename(fresh, path));
   co_return co_await disk.sync_directory(directory);
@@ -74,23 +70,23 @@ Task<Result<StoreIdentity>> read_one_identity(Disk& disk, std::string path) {
 // There are two copies, so that one bad sector does not cost a whole disk. The first alone says
 // that the directory was made; it is written last.
 Task<Result<StoreIdentity>> read_identity(Disk& disk, std::string directory) {
-  auto identity = co_await read_one_identity(disk, join(directory, kIdentityFile));
+  auto identity = co_await read_one_identity(disk, disk_path(directory, kIdentityFile));
   if (identity || identity.error().is(Code::kUnsupported)) co_return identity;
   if (identity.error().is(Code::kNotFound))
     co_return fail(Code::kNotFound, "\"{}\" is no data directory yet: it has no identity file",
                    directory);
-  auto copy = co_await read_one_identity(disk, join(directory, kIdentityCopy));
+  auto copy = co_await read_one_identity(disk, disk_path(directory, kIdentityCopy));
   co_return copy ? copy : identity;
 }
 
 // Writes a copy anew that cannot be read. What fails is tried again at the next start.
 Task<> mend_identity(Env& env, std::string directory, StoreIdentity identity) {
   for (const auto name : {kIdentityFile, kIdentityCopy}) {
-    const auto known = co_await read_one_identity(env.disk(), join(directory, name));
+    const auto known = co_await read_one_identity(env.disk(), disk_path(directory, name));
     if (known == identity) continue;
     const auto written =
         co_await write_one_identity(env.disk(), directory, std::string(name), identity);
-    env.log().warning("{} was damaged: {}", join(directory, name),
+    env.log().warning("{} was damaged: {}", disk_path(directory, name),
                       written ? "rewritten" : written.error().message);
   }
 }
@@ -114,7 +110,7 @@ Task<Result<void>> Store::prepare(Env& env, std::string directory) {
     co_return fail(Code::kExists, "\"{}\" is a data directory already", directory);
   size_t files = 0;
   for (const auto part : {kShardsDirectory, kAppendsDirectory}) {
-    const auto held = co_await disk.list(join(directory, part));
+    const auto held = co_await disk.list(disk_path(directory, part));
     if (!held && !held.error().is(Code::kNotFound)) co_return fail(held.error());
     files += held ? held->size() : 0;
   }
@@ -133,7 +129,7 @@ Task<Result<void>> Store::format(Env& env, std::string directory, StoreIdentity 
   Disk& disk = env.disk();
   const auto written = co_await write_identity(env, directory, identity);
   // An identity that could vanish would make a full store look blank.
-  if (!written) co_await disk.remove(join(directory, kIdentityFile));
+  if (!written) co_await disk.remove(disk_path(directory, kIdentityFile));
   co_return written;
 }
 
@@ -163,14 +159,14 @@ Task<Result<std::unique_ptr<Store>>> Store::open(Env& env, std::string directory
 
 Store::Store(Env& env, std::string directory, StoreIdentity identity)
     : env_(env),
-      directory_(join(directory, kShardsDirectory)),
+      directory_(disk_path(directory, kShardsDirectory)),
       identity_(identity),
       directory_sync_(batches_.try_emplace(kNoBatch, env, directory_).first->second.names),
       open_shards_(open_shards_max(env)),
       idle_(env),
       batches_due_(env) {}
 
-std::string Store::path(std::string_view file) const { return join(directory_, file); }
+std::string Store::path(std::string_view file) const { return disk_path(directory_, file); }
 
 // Follows a file that is moved meanwhile.
 template <class T, class Read>

@@ -44,6 +44,10 @@ bool valid_path(std::string_view path) {
 
 }  // namespace
 
+std::string disk_path(std::string_view directory, std::string_view name) {
+  return directory.empty() ? std::string(name) : fmt::format("{}/{}", directory, name);
+}
+
 Result<void> check_disk_path(std::string_view path) {
   if (!valid_path(path))
     return fail(Code::kInvalid, "'{}' is not a path within the data directory", path);

@@ -123,6 +123,9 @@ class Disk {
   virtual Task<Result<void>> reattach();
 };
 
+// The path of `name` in `directory`; "" is the root.
+std::string disk_path(std::string_view directory, std::string_view name);
+
 // For worlds: what no disk takes is kInvalid. A path has no empty part, no "." or "..", no zero
 // byte, and keeps to the limits on names and paths; a range ends below 2^63.
 Result<void> check_disk_path(std::string_view path);

@@ -18,10 +18,6 @@ constexpr size_t kSlotBytes = 4096;
 constexpr const char* kExtentName = "wal.extent";
 constexpr const char* kExtentNameWhileMade = "wal.extent.new";
 
-std::string path_of(const ExtentPlace& place, const std::string& name) {
-  return place.directory.empty() ? name : place.directory + '/' + name;
-}
-
 uint64_t offset_of(uint64_t generation) { return generation % 2 * kSlotBytes; }
 
 }  // namespace
@@ -56,10 +52,10 @@ Result<void> Extent::take(ByteView bytes) {
   const auto covered = bytes.first(bytes.size() - in.remaining());
   if (in.u32() != crc32c(covered) || !in.ok() || !magic)
     return fail(Code::kCorrupt, "{} is damaged: it does not say where the log ends",
-                path_of(place_, kExtentName));
+                disk_path(place_.directory, kExtentName));
   if (version != kExtentVersion)
     return fail(Code::kUnsupported, "{} is of format {}, this build reads {}",
-                path_of(place_, kExtentName), version, kExtentVersion);
+                disk_path(place_.directory, kExtentName), version, kExtentVersion);
   if (cluster != place_.cluster || store != place_.store)
     return fail(Code::kPrecondition,
                 "the log belongs to store {:x} of cluster {:x}, not {:x} of {:x}: was a data "
@@ -83,7 +79,7 @@ Task<Result<void>> Extent::read_slots() {
 }
 
 Task<Result<std::unique_ptr<Extent>>> Extent::open(Env& env, ExtentPlace place) {
-  auto file = co_await env.disk().open(path_of(place, kExtentName), OpenMode::kWrite);
+  auto file = co_await env.disk().open(disk_path(place.directory, kExtentName), OpenMode::kWrite);
   if (!file && file.error().is(Code::kNotFound)) co_return nullptr;
   if (!file) co_return fail(file.error());
   std::unique_ptr<Extent> extent(new Extent(env, place));
@@ -93,7 +89,7 @@ Task<Result<std::unique_ptr<Extent>>> Extent::open(Env& env, ExtentPlace place) 
 }
 
 Task<Result<std::unique_ptr<Extent>>> Extent::create(Env& env, ExtentPlace place, Reach reach) {
-  const std::string made = path_of(place, kExtentNameWhileMade);
+  const std::string made = disk_path(place.directory, kExtentNameWhileMade);
   const auto removed = co_await env.disk().remove(made);
   if (!removed && !removed.error().is(Code::kNotFound)) co_return fail(removed.error());
   std::unique_ptr<Extent> extent(new Extent(env, place));
@@ -104,7 +100,7 @@ Task<Result<std::unique_ptr<Extent>>> Extent::create(Env& env, ExtentPlace place
       co_await extent->file_->write(0, Buffer::take(extent->encode(2) + extent->encode(1))));
   extent->generation_ = 2;
   CO_TRY_VOID(co_await extent->file_->sync());
-  CO_TRY_VOID(co_await env.disk().rename(made, path_of(place, kExtentName)));
+  CO_TRY_VOID(co_await env.disk().rename(made, disk_path(place.directory, kExtentName)));
   const auto named =
       co_await insist(env, [&] { return env.disk().sync_directory(place.directory); });
   if (!named)

@@ -214,7 +214,7 @@ Task<Result<void>> Recovery::secure_extent() {
 
 std::string segment_path(const Options& options, uint64_t sequence) {
   const auto name = segment_name(sequence);
-  return options.directory.empty() ? name : options.directory + '/' + name;
+  return disk_path(options.directory, name);
 }
 
 Task<Result<Recovered>> recover(Env& env, Options options, Visitor visit) {

@@ -59,16 +59,12 @@ std::string encode_head(const SnapshotPlace& place, LogIndex index, const std::s
 
 std::string name_prefix(GroupId group) { return fmt::format("snapshot-{:08x}-", group); }
 
-std::string path_in(const SnapshotPlace& place, const std::string& name) {
-  return place.directory.empty() ? name : place.directory + '/' + name;
-}
-
 std::string path_of(const SnapshotPlace& place, LogIndex index) {
-  return path_in(place, numbered_name(name_prefix(place.group), index.value));
+  return disk_path(place.directory, numbered_name(name_prefix(place.group), index.value));
 }
 
 std::string unfinished_path(const SnapshotPlace& place) {
-  return path_in(place, name_prefix(place.group) + std::string(kUnfinished));
+  return disk_path(place.directory, name_prefix(place.group) + std::string(kUnfinished));
 }
 
 }  // namespace

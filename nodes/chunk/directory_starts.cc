@@ -20,10 +20,6 @@ constexpr size_t kNumberBytes = 24;
 // The number is stored twice, so far apart that one bad sector cannot destroy both copies.
 constexpr uint64_t kPlaces[] = {0, 4096};
 
-std::string path_in(std::string_view directory, std::string_view name) {
-  return directory.empty() ? std::string(name) : fmt::format("{}/{}", directory, name);
-}
-
 std::string encode(uint64_t number) {
   Encoder out;
   out.raw(kMagic).u32(kFormat).u64(number);
@@ -63,7 +59,7 @@ Task<Result<uint64_t>> read_number(Disk& disk, std::string path) {
 // Overwrites the file in place, so that this works on a full disk, too.
 Task<Result<void>> write_number(Disk& disk, std::string directory, std::string name,
                                 uint64_t number) {
-  CO_TRY(file, co_await disk.open(path_in(directory, name), OpenMode::kAlways));
+  CO_TRY(file, co_await disk.open(disk_path(directory, name), OpenMode::kAlways));
   for (const uint64_t place : kPlaces)
     CO_TRY_VOID(co_await file->write(place, Buffer::take(encode(number))));
   CO_TRY_VOID(co_await file->sync());
@@ -111,7 +107,7 @@ Task<Result<placement::DirectoryStart>> DirectoryStarts::count_disk(size_t disk,
 
 Task<Result<uint64_t>> DirectoryStarts::count(size_t disk, uint64_t above) {
   Disk& on = disks_.env(disk).disk();
-  CO_TRY(before, co_await read_number(on, path_in(disks_.path(disk), kDiskStartsFile)));
+  CO_TRY(before, co_await read_number(on, disk_path(disks_.path(disk), kDiskStartsFile)));
   const uint64_t now = std::max(before, above) + 1;
   CO_TRY_VOID(co_await write_number(on, disks_.path(disk), std::string(kDiskStartsFile), now));
   co_return now;
@@ -131,8 +127,8 @@ Task<Result<void>> DirectoryStarts::distrust(std::vector<placement::DirectorySta
 // A crash in the middle leaves the count unchanged, so the next start finishes the work.
 Task<Result<void>> DirectoryStarts::set_logs_aside(size_t disk, uint64_t count) {
   Disk& on = disks_.env(disk).disk();
-  const std::string logs = path_in(disks_.path(disk), kAppendsDirectory);
-  const std::string aside = path_in(disks_.path(disk), fmt::format("restored-{}", count));
+  const std::string logs = disk_path(disks_.path(disk), kAppendsDirectory);
+  const std::string aside = disk_path(disks_.path(disk), fmt::format("restored-{}", count));
   const auto entries = co_await on.list(logs);
   if (!entries && !entries.error().is(Code::kNotFound)) co_return fail(entries.error());
   if (!entries || entries->empty()) co_return Result<void>();
@@ -144,7 +140,7 @@ Task<Result<void>> DirectoryStarts::set_logs_aside(size_t disk, uint64_t count) 
   if (!made && !made.error().is(Code::kExists)) co_return made;
   CO_TRY_VOID(co_await on.sync_directory(disks_.path(disk)));
   for (const auto& entry : *entries) {
-    CO_TRY_VOID(co_await on.rename(path_in(logs, entry.name), path_in(aside, entry.name)));
+    CO_TRY_VOID(co_await on.rename(disk_path(logs, entry.name), disk_path(aside, entry.name)));
     if (const auto name = chunk::parse_append_file_name(entry.name)) lost_logs_.push_back(*name);
   }
   CO_TRY_VOID(co_await on.sync_directory(aside));
@@ -153,8 +149,8 @@ Task<Result<void>> DirectoryStarts::set_logs_aside(size_t disk, uint64_t count) 
 
 Task<Result<StoreId>> joining_store(Env& env, std::string directory, StoreId drawn) {
   Disk& disk = env.disk();
-  CO_TRY(known,
-         co_await insist(env, [&] { return read_number(disk, path_in(directory, kJoiningFile)); }));
+  CO_TRY(known, co_await insist(
+                    env, [&] { return read_number(disk, disk_path(directory, kJoiningFile)); }));
   if (known != 0) co_return StoreId(known);
   CO_TRY_VOID(co_await insist(
       env, [&] { return write_number(disk, directory, std::string(kJoiningFile), drawn.value); }));
@@ -162,7 +158,7 @@ Task<Result<StoreId>> joining_store(Env& env, std::string directory, StoreId dra
 }
 
 Task<> end_joining(Env& env, std::string directory) {
-  const auto removed = co_await env.disk().remove(path_in(directory, kJoiningFile));
+  const auto removed = co_await env.disk().remove(disk_path(directory, kJoiningFile));
   if (!removed && !removed.error().is(Code::kNotFound))
     env.log().debug("{} is left over: {}", kJoiningFile, removed.error());
 }
