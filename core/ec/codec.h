@@ -26,9 +26,6 @@ class CodingMatrix {
   CodingMatrix(uint32_t inputs, std::vector<uint8_t> rows);
   void multiply(std::span<const ByteView> inputs, std::span<const MutableBytes> outputs) const;
 
-  uint32_t inputs() const { return inputs_; }
-  uint32_t outputs() const { return outputs_; }
-
  private:
   uint32_t inputs_ = 0;
   uint32_t outputs_ = 0;

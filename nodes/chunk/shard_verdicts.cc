@@ -100,7 +100,6 @@ Task<> ShardVerdicts::run() {
     trigger_.request();
     if (!verdict) continue;
     verdicts_.emplace(++made_, Judged{name, stamp, *verdict});
-    if (!verdict->sound) ++lost_;
   }
 }
 

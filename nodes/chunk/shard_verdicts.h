@@ -57,8 +57,6 @@ class ShardVerdicts {
   // Shards that are doubted, or whose verdict is not recorded yet.
   size_t unsettled() const { return doubted_.size() + verdicts_.size(); }
   void recorded(const std::vector<uint64_t>& numbers);
-  // Shards that were found damaged or missing by this process.
-  uint64_t lost() const { return lost_; }
 
  private:
   struct Judged {
@@ -79,7 +77,6 @@ class ShardVerdicts {
   std::map<uint64_t, Judged> verdicts_;  // by number
   uint64_t made_ = 0;
   Event changed_;
-  uint64_t lost_ = 0;
 };
 
 }  // namespace dogfs::nodes

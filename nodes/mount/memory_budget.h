@@ -10,7 +10,6 @@ class MemoryBudget {
  public:
   MemoryBudget(Env& env, size_t bytes_max) : bytes_max_(bytes_max), freed_(env) {}
 
-  size_t bytes_max() const { return bytes_max_; }
   size_t used() const { return used_; }
   bool has_room(size_t bytes) const { return used_ == 0 || used_ + bytes <= bytes_max_; }
   Task<> wait() { return freed_.wait(); }

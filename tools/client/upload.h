@@ -30,8 +30,6 @@ class Upload final : private nodes::ByteSource {
   // Has no effect after commit().
   void abandon() { fail_with({Code::kClosed, "the upload was abandoned; write the file again"}); }
 
-  const std::string& path() const { return path_; }
-
  private:
   Task<Result<Buffer>> read(size_t max) override;
   Result<void> begin_step();

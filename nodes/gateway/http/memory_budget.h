@@ -19,8 +19,6 @@ namespace dogfs::nodes {
 inline constexpr uint64_t kUploadMemory = 10 * limits::kMiB;
 inline constexpr uint64_t kDownloadMemory = 5 * limits::kMiB;
 inline constexpr uint64_t kListingMemory = 4 * limits::kMiB;
-// A listing page ends early once its keys take this many bytes of XML, to bound its memory.
-inline constexpr uint64_t kListedKeyBytesMax = kListingMemory / 8;
 
 class MemoryBudget {
  public:

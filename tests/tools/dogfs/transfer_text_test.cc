@@ -76,10 +76,5 @@ TEST_CASE("the names of parts are names, however long the file's is") {
   }
 }
 
-TEST_CASE("numbers agree with their words") {
-  CHECK_EQ(count_text(1, "file"), "1 file");
-  CHECK_EQ(count_text(0, "error"), "0 errors");
-}
-
 }  // namespace
 }  // namespace dogfs::tool

@@ -7,6 +7,7 @@
 
 #include "core/namespace/api/path.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
+#include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/server/server_config.h"
 
 namespace dogfs::tool {
@@ -14,16 +15,11 @@ namespace {
 
 constexpr const char* kPathSeparators = ",;: ";
 
-bool path_exists(const std::filesystem::path& path) {
-  std::error_code error;
-  return std::filesystem::exists(path, error);
-}
-
 // The end of the path that does not exist yet.
 std::string missing_part(const std::string& path) {
   size_t begin = 0;
   for (size_t slash = path.find('/');
-       slash != std::string::npos && path_exists(path.substr(0, slash + 1));
+       slash != std::string::npos && file_exists(path.substr(0, slash + 1));
        slash = path.find('/', slash + 1))
     begin = slash + 1;
   return path.substr(begin);
@@ -35,14 +31,14 @@ bool looks_like_list(const std::string& path) {
   const size_t separator = missing.find_first_of(kPathSeparators);
   if (separator == std::string::npos) return false;
   const std::string first = path.substr(0, path.size() - missing.size() + separator);
-  return missing.find_first_of(",;:/", separator) != std::string::npos || path_exists(first);
+  return missing.find_first_of(",;:/", separator) != std::string::npos || file_exists(first);
 }
 
 // An earlier release made one directory of such a list.
 bool lists_directories(const std::string& path) {
   const size_t separator = path.find_first_of(kPathSeparators);
   return separator != std::string::npos && path.substr(separator + 1).starts_with('/') &&
-         path_exists(path.substr(0, separator));
+         file_exists(path.substr(0, separator));
 }
 
 Result<void> check_data_directory(const std::string& path, ConfigSource source,
@@ -54,7 +50,7 @@ Result<void> check_data_directory(const std::string& path, ConfigSource source,
                               : "put the first into \"data\" and the others into \"more_data\"";
   if (path.empty()) return fail(Code::kInvalid, "{}is empty; name a directory", subject);
   if (path.contains('\0')) return fail(Code::kInvalid, "{} {}", subject, flaw_of_setting(path));
-  const bool exists = path_exists(path);
+  const bool exists = file_exists(path);
   if (const std::string flaw = flaw_of_setting(path); !exists && !flaw.empty()) {
     const std::string missing = missing_part(path);
     if (missing == path || !flaw_of_setting(missing).empty())
@@ -93,7 +89,7 @@ Result<void> check_server_names(ServerConfig& config, ConfigSource source) {
   std::vector<std::string> directories = config.more_directories;
   directories.insert(directories.begin(), config.data_directory);
   const bool has_data = std::ranges::any_of(directories, [](const std::string& directory) {
-    return path_exists(std::filesystem::path(directory) / "identity");
+    return file_exists(std::filesystem::path(directory) / "identity");
   });
   for (const auto& [setting, flaw] :
        {std::pair("name", flaw_of_name(config.name)),

@@ -118,8 +118,6 @@ void RewriteIndex::count(BlockId block, Counted& counted, int sign, LogIndex now
   }
   const uint64_t dead = counted.length - std::min(counted.length, counted.live);
   metadata::count(dead_bytes_, sign, dead);
-  metadata::count(dead_raw_bytes_, sign,
-                  dead * counted.policy.width() / counted.policy.data_shards());
   const uint64_t percent = counted.live * 100 / counted.length;
   const bool sparse = percent < limits::kScarceLivePercentMin;
   if (!sparse || !counted.sparse_since) counted.sparse_since = sparse ? now : LogIndex();

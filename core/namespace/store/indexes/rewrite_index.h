@@ -49,9 +49,8 @@ class RewriteIndex {
   // The bytes that files use in a block with BlockRow::pack. Equal ranges count once, and ranges
   // that only overlap count for each of their files.
   uint64_t live_bytes(BlockId block) const;
-  // The unused bytes of partly used, sealed blocks: without and with their parity or replicas.
+  // The unused bytes of partly used, sealed blocks, without their parity or replicas.
   uint64_t dead_bytes() const { return dead_bytes_; }
-  uint64_t dead_raw_bytes() const { return dead_raw_bytes_; }
   // The bytes that the files in the queue kInline keep in memory.
   uint64_t inline_bytes() const { return inline_bytes_; }
 
@@ -82,7 +81,6 @@ class RewriteIndex {
   std::map<std::tuple<BlockId, uint32_t, uint64_t>, uint64_t> copies_;  // by ranges and bytes
   std::set<InodeId> conversions_;
   uint64_t dead_bytes_ = 0;
-  uint64_t dead_raw_bytes_ = 0;
   uint64_t inline_bytes_ = 0;
 };
 

@@ -18,6 +18,7 @@
 #include "core/namespace/api/path.h"
 #include "tools/dogfs/cli/command_line.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
+#include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/warning.h"
 
 namespace dogfs::tool {
@@ -42,11 +43,6 @@ bool is_server_command(const CLI::App& command) {
   return std::ranges::count(kServerCommands, full_name(command)) > 0;
 }
 
-bool names_a_file(const std::string& text) {
-  std::error_code error;
-  return std::filesystem::exists(text, error);
-}
-
 std::map<std::string, std::string> process_variables() {
   std::map<std::string, std::string> variables;
   for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -67,14 +63,14 @@ std::string check_setting(const CLI::App& command, const CLI::Option& option, st
   // CLI11 would read 010 as an octal number.
   if (option.get_type_name().starts_with("UINT"))
     while (text.size() > 1 && text[0] == '0' && text[1] >= '0' && text[1] <= '9') text.erase(0, 1);
-  if (names_a_file(text)) return "";
+  if (file_exists(text)) return "";
   if (option.get_delimiter() != '\0') {  // "a, b"
     text.erase(0, text.find_first_not_of(' '));
     text.erase(text.find_last_not_of(' ') + 1);
   }
   const std::filesystem::path path(text);  // of a new file: the name of its directory is no slip
   std::string flaw =
-      flaw_of_setting(names_a_file(path.parent_path().string()) ? path.filename().string() : text);
+      flaw_of_setting(file_exists(path.parent_path().string()) ? path.filename().string() : text);
   if (flaw.empty() && std::ranges::count(kSingleWords, variable) > 0 && list_items(text).size() > 1)
     flaw = option.get_delimiter() == '\0' ? "is a list; give one value"
                                           : "is a list; separate its values by commas";
@@ -165,7 +161,7 @@ void trim_variables() {
   for (const auto& [name, value] : process_variables()) {
     if (!name.starts_with(kVariablePrefix)) continue;
     const std::string trimmed(trimmed_setting(value));
-    if (trimmed != value && !names_a_file(value)) (void)::setenv(name.c_str(), trimmed.c_str(), 1);
+    if (trimmed != value && !file_exists(value)) (void)::setenv(name.c_str(), trimmed.c_str(), 1);
   }
 }
 

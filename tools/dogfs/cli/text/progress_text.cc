@@ -58,10 +58,6 @@ std::vector<std::string> progress_parts(const TransferState& state) {
 
 }  // namespace
 
-std::string count_text(uint64_t count, std::string_view what) {
-  return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
-}
-
 std::string transfer_text(const TransferState& state, size_t columns) {
   std::string text;
   for (const std::string& part : progress_parts(state)) {

@@ -23,7 +23,4 @@ struct TransferState {
 // is shorter than `columns`, or it would wrap: the last parts are left out if they do not fit.
 std::string transfer_text(const TransferState& state, size_t columns);
 
-// "1 file", "2 files".
-std::string count_text(uint64_t count, std::string_view what);
-
 }  // namespace dogfs::tool
