@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "nodes/client/byte_stream.h"
 
@@ -38,6 +39,20 @@ class MemorySink final : public ByteSink {
   }
 
   std::string bytes;  // so far
+};
+
+// Appends each piece to `buffers`, without copying its bytes.
+class BuffersSink final : public ByteSink {
+ public:
+  explicit BuffersSink(std::vector<Buffer>& buffers) : buffers_(buffers) {}
+
+  Task<Result<void>> write(Buffer bytes) override {
+    buffers_.push_back(std::move(bytes));
+    co_return Result<void>();
+  }
+
+ private:
+  std::vector<Buffer>& buffers_;
 };
 
 }  // namespace dogfs::nodes

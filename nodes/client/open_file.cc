@@ -4,22 +4,10 @@
 #include <vector>
 
 #include "core/base/digest.h"
+#include "nodes/client/memory_stream.h"
 #include "nodes/client/read/file_reader.h"
 
 namespace dogfs::nodes {
-namespace {
-
-class PieceSink final : public ByteSink {
- public:
-  Task<Result<void>> write(Buffer bytes) override {
-    pieces.push_back(std::move(bytes));
-    co_return Result<void>();
-  }
-
-  std::vector<Buffer> pieces;
-};
-
-}  // namespace
 
 OpenFile::OpenFile(ReadPath& path, std::shared_ptr<FilePlaces> places,
                    std::shared_ptr<Event> closed, std::string customer_key)
@@ -45,9 +33,10 @@ uint64_t OpenFile::contents() const {
 LogIndex OpenFile::position() const { return places_->position(); }
 
 Task<Result<Buffer>> OpenFile::read(uint64_t offset, size_t length) {
-  PieceSink sink;
+  std::vector<Buffer> pieces;
+  BuffersSink sink(pieces);
   CO_TRY_VOID(co_await read(offset, length, sink));
-  co_return Buffer::join(sink.pieces);
+  co_return Buffer::join(pieces);
 }
 
 Task<Result<GetResult>> OpenFile::read(uint64_t offset, uint64_t length, ByteSink& sink) {

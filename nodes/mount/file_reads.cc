@@ -1,5 +1,6 @@
 #include "nodes/mount/file_reads.h"
 
+#include "nodes/client/memory_stream.h"
 #include "nodes/client/read/file_places.h"
 #include "nodes/client/read/file_reader.h"
 #include "nodes/mount/errors.h"
@@ -11,19 +12,6 @@ constexpr uint64_t kLocatedBytes = 8 * limits::kMiB;
 // The limit on read attempts that return no byte because others keep changing the file.
 constexpr int kReadAttemptsMax = 16;
 constexpr Duration kReadPause = 200ms;
-
-class BuffersSink final : public nodes::ByteSink {
- public:
-  explicit BuffersSink(std::vector<Buffer>& buffers) : buffers_(buffers) {}
-
-  Task<Result<void>> write(Buffer bytes) override {
-    buffers_.push_back(std::move(bytes));
-    co_return Result<void>();
-  }
-
- private:
-  std::vector<Buffer>& buffers_;
-};
 
 }  // namespace
 
@@ -66,7 +54,7 @@ Task<Attempt<FileReads::Committed>> FileReads::read_committed(InodePointer inode
                                                               metadata::FileRange range) {
   Instant deadline = parts_.env.now() + parts_.options.timeout;
   Committed out;
-  BuffersSink sink(out.bytes);
+  nodes::BuffersSink sink(out.bytes);
   Places places = inode->open->places;
   for (int attempts = 1;; ++attempts) {
     if (!places) {
@@ -134,7 +122,7 @@ Task<Attempt<FileReads::Version>> FileReads::read_version(InodePointer inode,
                                                           std::vector<metadata::FileRange> ranges) {
   Version out;
   CO_TRY(places, co_await locate(inode, ranges.front().offset, &out.contents));
-  BuffersSink sink(out.bytes);
+  nodes::BuffersSink sink(out.bytes);
   for (const metadata::FileRange& range : ranges) {
     uint64_t delivered = 0;
     const auto got = co_await nodes::read_plain_bytes(

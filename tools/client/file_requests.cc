@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/namespace/api/path.h"
+#include "nodes/client/memory_stream.h"
 #include "nodes/client/open_file.h"
 #include "tools/client/client_worker.h"
 #include "tools/client/file_version.h"
@@ -43,16 +44,6 @@ class LentMemory final : public nodes::ByteSink {
 
  private:
   char* into_;
-};
-
-class GatheredBytes final : public nodes::ByteSink {
- public:
-  Task<Result<void>> write(Buffer bytes) override {
-    pieces.push_back(std::move(bytes));
-    co_return Result<void>();
-  }
-
-  std::vector<Buffer> pieces;
 };
 
 template <class T>
@@ -207,10 +198,11 @@ Task<Result<nodes::GetResult>> get_into(nodes::Client& client, std::string path,
 Outcome get_range(Worker& worker, std::string path, Range range, std::string key,
                   nodes::ByteSink* sink, std::string snapshot) {
   CO_TRY(reader, co_await worker.reader(path, std::move(snapshot)));
-  GatheredBytes gathered;
+  std::vector<Buffer> pieces;
+  nodes::BuffersSink gathered(pieces);
   CO_TRY(got, co_await get_into(*reader, std::move(path), range, std::move(key),
                                 sink != nullptr ? *sink : gathered));
-  co_return Reply{.number = got.bytes, .bytes = std::move(gathered.pieces)};
+  co_return Reply{.number = got.bytes, .bytes = std::move(pieces)};
 }
 
 Outcome open_file(Worker& worker, std::string path, nodes::OpenOptions options,
