@@ -1,6 +1,7 @@
 #pragma once
 // both: awaits two independent tasks concurrently, so that two requests cost one round trip. It
 // returns when both have ended. Cancelling the caller cancels both.
+// with_background: the same for a task that must run only as long as the other.
 
 #include <optional>
 #include <utility>
@@ -22,6 +23,17 @@ Task<std::pair<First, Second>> both(Env& env, Task<First> first, Task<Second> se
   // A child task that throws operation_aborted on its own ends without a result.
   if (!of_first || !of_second) throw boost::system::system_error(asio::error::operation_aborted);
   co_return std::pair(*std::move(of_first), *std::move(of_second));
+}
+
+// Awaits only `work`. `background`, such as a client's run(), is cancelled when `work` has ended.
+template <class T>
+Task<T> with_background(Env& env, Task<> background, Task<T> work) {
+  std::optional<T> result;
+  co_await nursery(env, [&](Nursery& children) {
+    children.spawn(std::move(background));
+    return within_detail::keep_result(std::move(work), result);
+  });
+  co_return *std::move(result);
 }
 
 }  // namespace dogfs

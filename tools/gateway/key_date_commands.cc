@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/env/nursery.h"
+#include "core/env/both.h"
 #include "core/rpc/client.h"
 #include "nodes/gateway/auth/key_dates.h"
 #include "tools/dogfs/cli/text/quantity.h"
@@ -16,10 +16,6 @@ struct KeyExpiryRequest {
   std::string key;
   std::string after;
 };
-
-Task<> ask_for_key_uses(Context context, rpc::Client& connections, Result<nodes::KeyUses>& uses) {
-  uses = co_await nodes::collect_key_uses(context.env, context.client, connections);
-}
 
 std::string last_use_words(const nlohmann::json& key) {
   if (!key.contains("last_used")) return "last use unknown";
@@ -51,11 +47,9 @@ Task<Result<void>> list_access_keys(Context context) {
   nodes::Users users(context.env, context.client, "");
   CO_TRY(keys, co_await users.list_keys());
   rpc::Client connections(context.env, {});
-  Result<nodes::KeyUses> uses;
-  co_await nursery(context.env, [&](Nursery& children) {
-    children.spawn(connections.run());
-    return ask_for_key_uses(context, connections, uses);
-  });
+  const auto uses =
+      co_await with_background(context.env, connections.run(),
+                               nodes::collect_key_uses(context.env, context.client, connections));
   Table table(std::vector<Table::Column>(5));
   for (const nodes::UserKey& key : keys) {
     const nlohmann::json row = nodes::key_dates_json(key, uses, context.env.wall_now());

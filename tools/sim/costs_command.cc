@@ -192,9 +192,7 @@ void add_costs_command(CLI::App& app, Output& output) {
       .flag("--background", request->background,
             "Count the rows of background work at two sizes instead")
       .flag("--table", request->table, "Print the counts alone, in the form of the ceilings' file")
-      .on_run([&output, request] {
-        if (const auto done = check_costs(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, check_costs));
 }
 
 }  // namespace dogfs::tool

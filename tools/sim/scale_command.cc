@@ -65,9 +65,7 @@ void add_scale_command(CLI::App& app, Output& output) {
   output.add_json_option(command.app());
   command.number("--servers", request->servers, "Metadata servers [default: 60]")
       .number("--seed", request->seed, "Random seed [default: 1]")
-      .on_run([&output, request] {
-        if (const auto done = compare_scales(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, compare_scales));
 }
 
 }  // namespace dogfs::tool

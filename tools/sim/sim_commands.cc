@@ -230,9 +230,7 @@ CLI::App* add_command(CLI::App& parent, Output& output, const std::shared_ptr<Si
                       const std::string& name, const std::string& what, Action action) {
   CLI::App* command = parent.add_subcommand(name, what);
   output.add_json_option(*command);
-  command->callback([&output, options, action] {
-    if (const auto result = action(output, *options); !result) output.error(result.error());
-  });
+  command->callback(command_callback(output, options, action));
   return command;
 }
 

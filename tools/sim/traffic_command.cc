@@ -91,9 +91,7 @@ void add_traffic_command(CLI::App& app, Output& output) {
       .number("--groups", request->groups, "Metadata groups [default: 64]")
       .number("--cluster-version", request->version, "Cluster version [default: the newest]")
       .number("--seed", request->seed, "Random seed [default: 1]")
-      .on_run([&output, request] {
-        if (const auto done = report_traffic(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, report_traffic));
 }
 
 }  // namespace dogfs::tool

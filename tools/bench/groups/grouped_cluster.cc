@@ -5,8 +5,8 @@
 #include <functional>
 #include <tuple>
 
+#include "core/env/both.h"
 #include "core/env/env.h"
-#include "core/env/nursery.h"
 #include "core/proto/group_status.h"
 #include "core/rpc/telemetry_calls.h"
 #include "nodes/client/group_admin.h"
@@ -24,13 +24,6 @@ constexpr Duration kEvenLeadersLimit = 60s;
 constexpr Duration kAskGroupsEvery = 200ms;
 constexpr size_t kSettledMembersMax = 5;
 
-// Runs `work` while `connections` are kept.
-Task<> with_connections(Nursery& children, Task<> connections, Task<Result<void>> work,
-                        Result<void>& result) {
-  children.spawn(std::move(connections));
-  result = co_await std::move(work);
-}
-
 Task<Result<void>> ask_until_available(Env& env, nodes::MetadataCalls& calls, Buffer request,
                                        proto::ChangeGroupsReply& reply) {
   for (const Instant end = env.now() + kSettleLimit;; co_await env.sleep(kAskGroupsEvery)) {
@@ -46,23 +39,14 @@ Task<Result<proto::ChangeGroupsReply>> change_groups(Env& env, LocalCluster clus
   rpc::Client rpc(env, {.cluster = cluster.cluster(), .node = {}, .store = {}, .credentials = {}});
   nodes::MetadataCalls calls(env, rpc, {.servers = cluster.metadata_addresses()});
   proto::ChangeGroupsReply reply;
-  Result<void> result;
-  co_await nursery(env, [&](Nursery& children) {
-    return with_connections(children, rpc.run(),
-                            ask_until_available(env, calls, rpc::serialize(request), reply),
-                            result);
-  });
-  CO_TRY_VOID(std::move(result));
+  CO_TRY_VOID(co_await with_background(
+      env, rpc.run(), ask_until_available(env, calls, rpc::serialize(request), reply)));
   co_return reply;
 }
 
 Task<Result<void>> work_as_admin(Env& env, LocalCluster cluster, GroupedCluster::AdminBody body) {
   nodes::GroupAdmin admin(env, cluster.metadata_addresses(), cluster.cluster());
-  Result<void> result;
-  co_await nursery(env, [&](Nursery& children) {
-    return with_connections(children, admin.run(), body(env, admin), result);
-  });
-  co_return result;
+  co_return co_await with_background(env, admin.run(), body(env, admin));
 }
 
 Task<Result<void>> add_transactions(nodes::GroupAdmin& admin, std::vector<LocalNode> servers,

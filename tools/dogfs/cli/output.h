@@ -8,6 +8,7 @@
 // unchanged, so that scripts can read names; errors and notes are escaped wherever they go.
 
 #include <cstdio>
+#include <memory>
 #include <string_view>
 
 #include <nlohmann/json_fwd.hpp>
@@ -54,5 +55,13 @@ class Output {
   bool progress_shown_ = false;
   int exit_code_ = kOk;
 };
+
+// The callback of a command: it performs the parsed request, and reports a failure to `output`.
+template <class Request, class Function>
+auto command_callback(Output& output, std::shared_ptr<Request> request, Function perform) {
+  return [&output, request = std::move(request), perform] {
+    if (const auto done = perform(output, *request); !done) output.error(done.error());
+  };
+}
 
 }  // namespace dogfs::tool

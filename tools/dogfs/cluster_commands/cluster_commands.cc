@@ -328,9 +328,7 @@ Command add(CLI::App& cluster, Output& output, const std::string& name, const st
   command.app->add_option(
       "--dir", command.request->directory,
       "Directory of the cluster [default: DOGFS_CLUSTER, or that of the last `cluster up`]");
-  command.app->callback([&output, request = command.request, perform] {
-    if (auto done = perform(output, *request); !done) output.error(done.error());
-  });
+  command.app->callback(command_callback(output, command.request, perform));
   return command;
 }
 

@@ -8,8 +8,8 @@
 
 #include <fmt/ranges.h>
 
+#include "core/env/both.h"
 #include "core/env/env.h"
-#include "core/env/nursery.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cluster_commands/cluster_joining.h"
 #include "tools/dogfs/cluster_commands/cluster_log.h"
@@ -189,20 +189,10 @@ Task<Result<void>> wait_until_joined(Env& env, ClusterJoining& joining, LocalClu
 
 using Wait = std::function<Task<Result<void>>(Env&, nodes::Client&, ClusterJoining&)>;
 
-Task<> run_beside(Nursery& children, ClusterJoining& joining, Task<Result<void>> wait,
-                  Result<void>& result) {
-  children.spawn(joining.run());
-  result = co_await std::move(wait);
-}
-
 Task<Result<void>> run_joining(Env& env, nodes::Client& client, LocalCluster cluster,
                                std::vector<LocalNode> started, Wait wait) {
   ClusterJoining joining(env, cluster, std::move(started));
-  Result<void> result;
-  co_await nursery(env, [&](Nursery& children) {
-    return run_beside(children, joining, wait(env, client, joining), result);
-  });
-  co_return result;
+  co_return co_await with_background(env, joining.run(), wait(env, client, joining));
 }
 
 Result<void> wait_for(const LocalCluster& cluster, const std::vector<LocalNode>& started,

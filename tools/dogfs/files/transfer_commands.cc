@@ -292,18 +292,10 @@ Task<> open_session_early(nodes::Client& client) {
   (void)co_await client.put_parts().session.inline_bytes();
 }
 
-Task<> put_beside_opening(Nursery& children, Context context, Put request, Result<void>& result) {
-  children.spawn(open_session_early(context.client));
-  result = co_await put_sources(context, std::move(request));
-}
-
 // The session opens in the round trip that looks at the target.
 Task<Result<void>> put(Context context, Put request) {
-  Result<void> result;
-  co_await nursery(context.env, [&](Nursery& children) {
-    return put_beside_opening(children, context, std::move(request), result);
-  });
-  co_return result;
+  co_return co_await with_background(context.env, open_session_early(context.client),
+                                     put_sources(context, std::move(request)));
 }
 
 // --- get ---

@@ -275,9 +275,7 @@ void add_rescue_command(CLI::App& admin, Output& output) {
               "A file of dogfs admin export: gives its files their names")
       .option("--key-ring", request->key_ring,
               "For encrypted files: the file of dogfs admin key export or admin export")
-      .on_run([&output, request] {
-        if (const auto rescued = rescue(output, *request); !rescued) output.error(rescued.error());
-      });
+      .on_run(command_callback(output, request, rescue));
 }
 
 }  // namespace dogfs::tool

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "core/base/saved_text.h"
-#include "core/env/nursery.h"
+#include "core/env/both.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/cli/settings/setting_text.h"
@@ -86,29 +86,21 @@ Result<RootKey::Pair> key_of(const LoginRequest& request) {
 }
 
 // Any of the metadata servers is to find the profile later.
-Task<> learn_cluster(Nursery& children, Env& env, nodes::GroupAdmin& admin, Profile& profile,
-                     Result<void>& result) {
-  children.spawn(admin.run());
-  const auto view = co_await admin.view();
-  if (!view) {
-    result = fail(view.error());
-    co_return;
-  }
-  for (const auto& member : view->members)
+Task<Result<void>> learn_cluster(Env& env, nodes::GroupAdmin& admin, Profile& profile) {
+  CO_TRY(view, co_await admin.view());
+  for (const auto& member : view.members)
     if (const auto address = Address::parse(member.address);
         address && std::ranges::count(profile.servers, *address) == 0)
       profile.servers.push_back(*address);
-  profile.cluster = view->cluster;
+  profile.cluster = view.cluster;
   profile.credentials.authorities = env.trust()->authorities();
+  co_return Result<void>();
 }
 
 Task<Result<void>> log_in(Env& env, Output& output, nodes::ClientOptions options, Profile profile) {
   nodes::GroupAdmin admin(env, options.metadata, options.cluster,
                           std::make_shared<nodes::KnownMembers>(options.metadata, options.saved));
-  Result<void> learnt;
-  co_await nursery(
-      env, [&](Nursery& children) { return learn_cluster(children, env, admin, profile, learnt); });
-  CO_TRY_VOID(learnt);
+  CO_TRY_VOID(co_await with_background(env, admin.run(), learn_cluster(env, admin, profile)));
   CO_TRY(file, save_login(profile));
   const std::string cluster = fmt::format("{:016x}", profile.cluster.value);
   output.object({{"cluster", cluster},
@@ -157,9 +149,7 @@ void add_login_commands(CLI::App& app, Output& output) {
   const auto add = [&](const char* name, const char* what, auto perform) {
     Command command(app, name, what);
     add_session_options(command.app(), output, request->cluster);
-    command.on_run([&output, request, perform] {
-      if (const auto done = perform(output, *request); !done) output.error(done.error());
-    });
+    command.on_run(command_callback(output, request, perform));
     return command;
   };
   add("login", "Keep an access key for a secure cluster, for your commands and programs", login)

@@ -219,9 +219,7 @@ void add_mode_commands(CLI::App& admin, Output& output, PublishUsers publish, Ch
             "Make that file: the cluster never had a gateway")
       .option("--recovery-file", first.request->recovery_file,
               "New file for the cluster's keys [default: dogfs-recovery.json]")
-      .on_run([&output, request = first.request] {
-        if (const auto done = allow(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, first.request, allow));
   add_security_command(modes, output, "require", "Serve only authenticated callers",
                        move_to<trust::Mode::kRequire>)
       .with_plan()
@@ -264,9 +262,7 @@ void add_authority_commands(CLI::App& admin, Output& output, PublishUsers publis
   SecurityCommand old = add_security_command(
       group, output, "retire", "Trust only the newest certificate authority", nullptr);
   old.request->publish = publish;
-  old.with_plan().command.on_run([&output, request = old.request] {
-    if (const auto done = retire(output, *request); !done) output.error(done.error());
-  });
+  old.with_plan().command.on_run(command_callback(output, old.request, retire));
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/env/nursery.h"
+#include "core/env/both.h"
 #include "core/placement/policy.h"
 #include "nodes/client/group_admin.h"
 #include "tools/dogfs/cli/output.h"
@@ -59,35 +59,27 @@ Task<Result<std::vector<std::string>>> begin(Env& env, nodes::GroupAdmin& admin,
 }
 
 // Returns when the cluster works.
-Task<> found(Env& env, Nursery& children, nodes::GroupAdmin& admin, Output& output,
-             Founding& founding, Result<void>& result) {
-  children.spawn(admin.run());
+Task<Result<void>> found(Env& env, nodes::GroupAdmin& admin, Output& output, Founding& founding) {
   const auto plan = co_await begin(env, admin, founding);
   founding.may_be_created = plan || plan.error().is(Code::kUnknown);
-  if (!plan) {
-    result = fail(plan.error());
-    co_return;
-  }
+  if (!plan) co_return fail(plan.error());
   output.object({{"plan", *plan}});
   for (const auto& line : *plan) output.line(line);
-  if (!founding.foundation.empty()) co_return;  // only the root key may look from now on
+  if (!founding.foundation.empty())
+    co_return Result<void>();  // only the root key may look from now on
   const Instant end = env.now() + kLeadsLimit;
   while (env.now() < end) {
-    if (co_await admin.view()) co_return;
+    if (co_await admin.view()) co_return Result<void>();
     co_await env.sleep(kLookEvery);
   }
-  result =
-      fail(Code::kUnavailable, "the cluster was created, but has no leader yet; see the log of {}",
-           founding.address.to_string());
+  co_return fail(Code::kUnavailable,
+                 "the cluster was created, but has no leader yet; see the log of {}",
+                 founding.address.to_string());
 }
 
 Task<Result<void>> init(Env& env, Output& output, Founding& founding) {
   nodes::GroupAdmin admin(env, {founding.address}, {});
-  Result<void> result;
-  co_await nursery(env, [&](Nursery& children) {
-    return found(env, children, admin, output, founding, result);
-  });
-  co_return result;
+  co_return co_await with_background(env, admin.run(), found(env, admin, output, founding));
 }
 
 struct InitRequest {
@@ -145,9 +137,7 @@ void add_init_command(CLI::App& admin, Output& output) {
   command.add_option("--root-key", request->options.root_key,
                      "With --secure: file with the root key, which gateways also need; created if "
                      "it is missing [default: dogfs-root-key.json]");
-  command.callback([&output, request] {
-    if (const auto done = create_cluster(output, *request); !done) output.error(done.error());
-  });
+  command.callback(command_callback(output, request, create_cluster));
 }
 
 }  // namespace dogfs::tool

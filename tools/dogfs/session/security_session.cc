@@ -1,6 +1,6 @@
 #include "tools/dogfs/session/security_session.h"
 
-#include "core/env/nursery.h"
+#include "core/env/both.h"
 #include "net/system_secrets.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/cli/system_error.h"
@@ -9,12 +9,6 @@ namespace dogfs::tool {
 namespace {
 
 constexpr Duration kAuthorityLimit = 20s;
-
-Task<> ask_beside(Nursery& children, nodes::SecurityAdmin& admin, Task<Result<void>> question,
-                  Result<void>& result) {
-  children.spawn(admin.run());
-  result = co_await std::move(question);
-}
 
 Task<Result<void>> fetch_report(nodes::SecurityAdmin& admin, nodes::SecurityReport& into) {
   CO_TRY(report, co_await admin.report());
@@ -31,11 +25,7 @@ Task<Result<void>> with_security_admin(Env& env, nodes::ClientOptions options, S
        .refused_limit = options.refused_limit,
        .members = std::make_shared<nodes::KnownMembers>(options.metadata, options.saved)},
       options.cluster);
-  Result<void> result;
-  co_await nursery(env, [&](Nursery& children) {
-    return ask_beside(children, admin, body(env, admin), result);
-  });
-  co_return result;
+  co_return co_await with_background(env, admin.run(), body(env, admin));
 }
 
 Result<void> ask_security(const ClusterTarget& target, std::shared_ptr<trust::Trust> trust,

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "core/env/nursery.h"
+#include "core/env/both.h"
 #include "core/proto/admin_messages.h"
 #include "core/proto/metadata.pb.h"
 #include "core/rpc/client.h"
@@ -73,12 +73,6 @@ Task<Result<void>> probe_chunk(rpc::Client& rpc, Address address) {
   co_return Result<void>();
 }
 
-Task<> probe_beside(Nursery& children, rpc::Client& rpc, Task<Result<void>> question,
-                    Result<void>& result) {
-  children.spawn(rpc.run());
-  result = co_await std::move(question);
-}
-
 Task<Result<void>> probe_container(Env& env, ProbeRequest request) {
   CO_TRY(address, parse_address_setting(request.listen));
   if (address.host == "0.0.0.0") address.host = "127.0.0.1";
@@ -90,14 +84,9 @@ Task<Result<void>> probe_container(Env& env, ProbeRequest request) {
   if (auto own = read_own_key(request.data); own && !own->chain.empty())
     env.set_trust(trust::Trust::of_server(*std::move(own)));
   rpc::Client rpc(env, {});
-  Result<void> result;
-  co_await nursery(env, [&](Nursery& children) {
-    return probe_beside(
-        children, rpc,
-        request.id ? probe_metadata(rpc, address, request.live) : probe_chunk(rpc, address),
-        result);
-  });
-  co_return result;
+  co_return co_await with_background(
+      env, rpc.run(),
+      request.id ? probe_metadata(rpc, address, request.live) : probe_chunk(rpc, address));
 }
 
 }  // namespace

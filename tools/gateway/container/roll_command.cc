@@ -13,6 +13,7 @@
 #include "nodes/health/metadata_stop.h"
 #include "tools/dogfs/cli/command.h"
 #include "tools/dogfs/cli/context.h"
+#include "tools/dogfs/cli/output.h"
 #include "tools/dogfs/session/client_session.h"
 #include "tools/dogfs/session/cluster_target.h"
 #include "tools/dogfs/session/group_session.h"
@@ -225,9 +226,7 @@ void add_roll_command(CLI::App& container, Output& output) {
       .option("--meta", request->sets[kMetadataPods], "StatefulSet of the metadata servers")
       .option("--chunk", request->sets[kChunkPods], "StatefulSet of the chunk servers")
       .option("--gateway", request->sets[kGatewayPods], "StatefulSet of the gateways")
-      .on_run([&output, request] {
-        if (const auto done = run_roll(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, run_roll));
 }
 
 }  // namespace dogfs::tool

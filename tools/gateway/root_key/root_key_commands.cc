@@ -98,9 +98,7 @@ void add_root_key_commands(CLI::App& admin, Output& output) {
     if (&parent != &admin)
       command.flag("--dry-run", options->step.dry_run, "Show what would be done, and do nothing")
           .flag("--no-wait", options->no_wait, "Return before every server has followed");
-    command.on_run([&output, options, perform] {
-      if (const auto done = perform(output, *options); !done) output.error(done.error());
-    });
+    command.on_run(command_callback(output, options, perform));
     return command;
   };
   Command group =

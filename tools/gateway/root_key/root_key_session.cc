@@ -2,16 +2,12 @@
 
 #include <algorithm>
 
-#include "core/env/nursery.h"
+#include "core/env/both.h"
 #include "tools/dogfs/cli/settings/text_file.h"
 #include "tools/dogfs/local_cluster/local_secrets.h"
 
 namespace dogfs::tool {
 namespace {
-
-Task<> keep_outcome(Task<Result<void>> work, Result<void>& outcome) {
-  outcome = co_await std::move(work);
-}
 
 Task<Result<void>> fetch_root_keys(RootKeySession session, nodes::RootKeyReport& into) {
   CO_TRY(report, co_await session.calls.report());
@@ -38,12 +34,7 @@ Task<Result<void>> with_root_keys(Env& env, nodes::Client& client, nodes::Client
                              .refused_limit = options.refused_limit,
                              .members = client.members()});
   nodes::RootKeyChange change(env, client, calls);
-  Result<void> outcome;
-  co_await nursery(env, [&](Nursery& children) {
-    children.spawn(rpc.run());
-    return keep_outcome(body({env, client, calls, change}), outcome);
-  });
-  co_return outcome;
+  co_return co_await with_background(env, rpc.run(), body({env, client, calls, change}));
 }
 
 Result<void> ask_root_keys(const ClusterTarget& target, std::shared_ptr<trust::Trust> trust,

@@ -218,13 +218,9 @@ void add_campaign_command(CLI::App& app, Output& output) {
       .option("--part", request->part, "Only this part, such as 2/8; merge gives the verdict")
       .flag("--from-zero", request->from_zero, "Count --part from 0, as Kubernetes does")
       .option("--mutant", request->mutant, "Enable this mutant (needs the mutants build)")
-      .on_run([&output, request] {
-        if (const auto done = run_campaign(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, run_campaign));
   merge.arguments("directory", request->merged, "Of the parts; the first gets the shrunk scenarios")
-      .on_run([&output, request] {
-        if (const auto done = merge_campaign(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, merge_campaign));
   for (Command* command : {&campaign, &merge}) {
     output.add_json_option(command->app());
     command->number("--jobs", request->jobs, "Worker processes; 0: one per processor")

@@ -171,9 +171,7 @@ void add_explain_command(CLI::App& app, Output& output) {
       .number("--continuations", request->continuations,
               "Runs from each moment that is tried [default: 8]")
       .number("--jobs", request->jobs, "Worker processes; 0: one per processor")
-      .on_run([&output, request] {
-        if (const auto done = run_explain(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, run_explain));
 }
 
 }  // namespace dogfs::tool

@@ -99,9 +99,7 @@ void add_show_command(CLI::App& app, Output& output) {
   command
       .argument("scenario", subject->file, "A scenario file; without one, the seed draws one", "")
       .number("--seed", subject->seed, "The seed")
-      .on_run([&output, subject] {
-        if (const auto done = show_scenario(output, *subject); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, subject, show_scenario));
 }
 
 void add_shrink_command(CLI::App& app, Output& output) {
@@ -117,9 +115,7 @@ void add_shrink_command(CLI::App& app, Output& output) {
                           ShrinkBudget::kDefaultRuns))
       .option("--time", request->time, "Stop after this time; the result depends on the machine")
       .number("--jobs", request->jobs, "Worker processes; 0: one per processor")
-      .on_run([&output, request] {
-        if (const auto done = run_shrink(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, run_shrink));
 }
 
 }  // namespace dogfs::tool

@@ -50,9 +50,7 @@ void add_view_command(CLI::App& app, Output& output) {
       .option(
           "-o,--output", request->file,
           "The file to write; .svg gives a picture, .json a trace for Perfetto [default: run.html]")
-      .on_run([&output, request] {
-        if (const auto done = run_view(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, run_view));
 }
 
 }  // namespace dogfs::tool

@@ -231,9 +231,7 @@ void add_durability_command(CLI::App& sim, Output& output) {
       .flag("--markov", request->markov,
             "Also check the planner against the closed form for one stripe")
       .option("-o,--output", request->chart, "Also write the chart to this SVG file")
-      .on_run([&output, request] {
-        if (const auto done = plan_durability(output, *request); !done) output.error(done.error());
-      });
+      .on_run(command_callback(output, request, plan_durability));
 }
 
 }  // namespace dogfs::tool
