@@ -38,6 +38,18 @@ void measure(Output& output, const Options& options,
   if (signal != 0) output.set_exit_code(kSignalled + signal);
 }
 
+// Gives `command` --json and --dir, and lets it call `run` with the options that are returned.
+template <class Options>
+std::shared_ptr<Options> set_up_bench(CLI::App& command, Output& output,
+                                      Result<void> (*run)(Output&, const Options&, int&)) {
+  auto options = std::make_shared<Options>();
+  output.add_json_option(command);
+  command.add_option("--dir", options->directory,
+                     "New directory for the benchmark's data [default: temporary]");
+  command.callback([&output, options, run] { measure(output, *options, run); });
+  return options;
+}
+
 CLI::Option* add_lease_option(CLI::App& command, std::optional<uint64_t>& drift_percent) {
   return command
       .add_option("--lease-drift-percent", drift_percent,
@@ -48,10 +60,7 @@ CLI::Option* add_lease_option(CLI::App& command, std::optional<uint64_t>& drift_
 void add_data_bench(CLI::App& bench, Output& output) {
   CLI::App& data =
       *bench.add_subcommand("data", "Measure puts and gets on a local cluster, against a baseline");
-  auto options = std::make_shared<DataBenchOptions>();
-  output.add_json_option(data);
-  data.add_option("--dir", options->directory,
-                  "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(data, output, run_data_bench);
   std::string parts;
   for (const DataPart& part : data_parts())
     parts += fmt::format("{}{}: {}", parts.empty() ? "" : "; ", part.name, part.what);
@@ -72,7 +81,6 @@ void add_data_bench(CLI::App& bench, Output& output) {
   data.add_flag("--secure", options->secure,
                 "The cluster speaks TLS, as after cluster up --secure");
   add_lease_option(data, options->lease_drift_percent);
-  data.callback([&output, options] { measure(output, *options, run_data_bench); });
 }
 
 // Returns --groups, which turns `bench meta` into the benchmark of partitioned metadata.
@@ -100,10 +108,7 @@ CLI::Option* add_groups_options(CLI::App& meta, GroupsBenchOptions& options) {
 void add_meta_bench(CLI::App& bench, Output& output) {
   CLI::App& meta = *bench.add_subcommand(
       "meta", "Measure metadata writes and reads on a local cluster, against a baseline");
-  auto options = std::make_shared<MetaBenchOptions>();
-  output.add_json_option(meta);
-  meta.add_option("--dir", options->directory,
-                  "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(meta, output, run_meta_bench);
   meta.add_option("--against", options->against, "Also measure this store, in alternation")
       ->check(CLI::IsMember({"etcd"}));
   meta.add_option("--seconds", options->seconds, "Duration of each measurement [default: 2]")
@@ -121,6 +126,7 @@ void add_meta_bench(CLI::App& bench, Output& output) {
   auto grouped = std::make_shared<GroupsBenchOptions>();
   CLI::Option* groups = add_groups_options(meta, *grouped);
   add_lease_option(meta, options->lease_drift_percent)->excludes(groups);
+  // Replaces the callback of set_up_bench().
   meta.callback([&output, options, grouped, groups, in_flight] {
     if (groups->count() == 0) return measure(output, *options, run_meta_bench);
     grouped->directory = options->directory;
@@ -134,10 +140,7 @@ void add_meta_bench(CLI::App& bench, Output& output) {
 void add_groups_bench(CLI::App& bench, Output& output) {
   CLI::App& groups = *bench.add_subcommand(
       "groups", "Compare the cost of operations on many metadata groups and on one");
-  auto options = std::make_shared<ComparisonOptions>();
-  output.add_json_option(groups);
-  groups.add_option("--dir", options->directory,
-                    "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(groups, output, run_comparisons);
   groups.add_option("--parts", options->parts, "Parts to run [default: costs]")
       ->delimiter(',')
       ->check(CLI::IsMember(comparison_names()));
@@ -165,42 +168,30 @@ void add_groups_bench(CLI::App& bench, Output& output) {
       .add_option("--seconds", options->seconds,
                   "Duration of each measurement [default: 0.3 for costs, 12 for loss, 3 for scale]")
       ->check(CLI::Range(0.05, 600.0));
-  groups.callback([&output, options] { measure(output, *options, run_comparisons); });
 }
 
 void add_failover_bench(CLI::App& bench, Output& output) {
   CLI::App& failover = *bench.add_subcommand(
       "failover", "Kill the metadata leader and measure the time until a write succeeds");
-  auto options = std::make_shared<FailoverBenchOptions>();
-  output.add_json_option(failover);
-  failover.add_option("--dir", options->directory,
-                      "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(failover, output, run_failover_bench);
   failover.add_option("--rounds", options->rounds, "Leaders to kill [default: 10]")
       ->check(CLI::Range(1, 1000));
-  failover.callback([&output, options] { measure(output, *options, run_failover_bench); });
 }
 
 void add_growth_bench(CLI::App& bench, Output& output) {
   CLI::App& growth =
       *bench.add_subcommand("growth", "Measure snapshots, restarts and catch-up with many files");
-  auto options = std::make_shared<GrowthBenchOptions>();
-  output.add_json_option(growth);
-  growth.add_option("--dir", options->directory,
-                    "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(growth, output, run_growth_bench);
   growth.add_option("--files", options->files, "Files to create [default: 1000000]")
       ->check(CLI::Range(1, 100'000'000));
   growth.add_option("--in-flight", options->in_flight, "Requests in flight [default: 64]")
       ->check(CLI::Range(1, 4096));
-  growth.callback([&output, options] { measure(output, *options, run_growth_bench); });
 }
 
 void add_trees_bench(CLI::App& bench, Output& output) {
   CLI::App& trees = *bench.add_subcommand(
       "trees", "Compare put -r and get -r with cp -r, and with a command per file");
-  auto options = std::make_shared<TreesBenchOptions>();
-  output.add_json_option(trees);
-  trees.add_option("--dir", options->directory,
-                   "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(trees, output, run_trees_bench);
   trees.add_option("--files", options->files, "Number of small files [default: 10000]")
       ->check(CLI::Range(1, 10'000'000));
   trees.add_option("--file-size", options->file_bytes, "Size of each small file [default: 4KiB]")
@@ -213,21 +204,17 @@ void add_trees_bench(CLI::App& bench, Output& output) {
       ->check(CLI::Range(2, 10'000));
   trees.add_option("--rounds", options->rounds, "Rounds of all measurements [default: 1]")
       ->check(CLI::Range(1, 100));
-  trees.callback([&output, options] { measure(output, *options, run_trees_bench); });
 }
 
 void add_mount_bench(CLI::App& bench, Output& output) {
   CLI::App& mount = *bench.add_subcommand(
       "mount", "Run programs on a mount, beside another file system and the native client");
-  auto options = std::make_shared<MountBenchOptions>();
-  output.add_json_option(mount);
+  const auto options = set_up_bench(mount, output, run_mount_bench);
   const auto add_size = [&mount](const char* name, uint64_t& bytes, const char* what) {
     mount.add_option(name, bytes, what)
         ->transform(CLI::AsSizeValue(false))
         ->check(CLI::Range(uint64_t{limits::kMiB}, uint64_t{1024} * limits::kGiB));
   };
-  mount.add_option("--dir", options->directory,
-                   "New directory for the benchmark's data [default: temporary]");
   mount.add_option("--parts", options->parts, "Parts to run [default: all]")
       ->delimiter(',')
       ->check(CLI::IsMember({"tree", "sequential", "random"}));
@@ -246,16 +233,12 @@ void add_mount_bench(CLI::App& bench, Output& output) {
       ->check(CLI::Range(1, 3600));
   mount.add_option("--rounds", options->rounds, "Rounds of all measurements [default: 3]")
       ->check(CLI::Range(1, 100));
-  mount.callback([&output, options] { measure(output, *options, run_mount_bench); });
 }
 
 void add_network_bench(CLI::App& bench, Output& output) {
   CLI::App& network = *bench.add_subcommand(
       "network", "Measure a client behind a narrow or long link, beside plain TCP");
-  auto options = std::make_shared<NetworkBenchOptions>();
-  output.add_json_option(network);
-  network.add_option("--dir", options->directory,
-                     "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(network, output, run_network_bench);
   network
       .add_option("--networks", options->networks,
                   "Named networks, or links such as 10Mbit/40ms [default: "
@@ -271,16 +254,12 @@ void add_network_bench(CLI::App& bench, Output& output) {
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(NetworkBenchOptions::kBytesMin, NetworkBenchOptions::kBytesMax));
   network.add_flag("--no-simulator", options->no_simulator, "Leave out the simulator's figures");
-  network.callback([&output, options] { measure(output, *options, run_network_bench); });
 }
 
 void add_removal_bench(CLI::App& bench, Output& output) {
   CLI::App& removal = *bench.add_subcommand(
       "removal", "Measure puts and count elections while many blocks are removed");
-  auto options = std::make_shared<RemovalBenchOptions>();
-  output.add_json_option(removal);
-  removal.add_option("--dir", options->directory,
-                     "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(removal, output, run_removal_bench);
   removal.add_option("--blocks", options->blocks, "Blocks to remove [default: 1000000]")
       ->check(CLI::PositiveNumber);
   removal
@@ -291,32 +270,24 @@ void add_removal_bench(CLI::App& bench, Output& output) {
                      "Samples during the removal; 0: until its end [default: 15]");
   removal.add_option("--seconds", options->seconds, "Length of a sample [default: 2]")
       ->check(CLI::Range(0.01, 600.0));
-  removal.callback([&output, options] { measure(output, *options, run_removal_bench); });
 }
 
 void add_snapshots_bench(CLI::App& bench, Output& output) {
   CLI::App& command =
       *bench.add_subcommand("snapshots", "Compare the CPU time of puts with and without snapshots");
-  auto options = std::make_shared<SnapshotsBenchOptions>();
-  output.add_json_option(command);
-  command.add_option("--dir", options->directory,
-                     "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(command, output, run_snapshots_bench);
   command.add_option("--snapshots", options->snapshots, "Snapshots at the start [default: 100]")
       ->check(CLI::Range(1, 500));
   command.add_option("--rounds", options->rounds, "Rounds; each adds a snapshot [default: 8]")
       ->check(CLI::Range(1, 100));
   command.add_option("--puts", options->puts, "New files in each round [default: 1000]")
       ->check(CLI::Range(1, 1'000'000));
-  command.callback([&output, options] { measure(output, *options, run_snapshots_bench); });
 }
 
 void add_repair_bench(CLI::App& bench, Output& output) {
   CLI::App& repair = *bench.add_subcommand(
       "repair", "Lose chunk servers and measure the time until redundancy is restored");
-  auto options = std::make_shared<RepairBenchOptions>();
-  output.add_json_option(repair);
-  repair.add_option("--dir", options->directory,
-                    "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(repair, output, run_repair_bench);
   repair.add_option("--size", options->bytes, "Total size of the files [default: 2GiB]")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::PositiveNumber);
@@ -327,16 +298,12 @@ void add_repair_bench(CLI::App& bench, Output& output) {
       ->check(CLI::Range(7, 64));
   repair.add_option("--lost", options->lost, "Servers lost at once [default: 1]")
       ->check(CLI::Range(1, 2));
-  repair.callback([&output, options] { measure(output, *options, run_repair_bench); });
 }
 
 void add_gateway_bench(CLI::App& bench, Output& output) {
   CLI::App& gateway = *bench.add_subcommand(
       "gateway", "Measure S3 objects, ranges and listings, optionally against another store");
-  auto options = std::make_shared<GatewayBenchOptions>();
-  output.add_json_option(gateway);
-  gateway.add_option("--dir", options->directory,
-                     "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(gateway, output, run_gateway_bench);
   gateway.add_option("--peer", options->peer,
                      "Another store, as KEY:SECRET@HOST:PORT; it keeps a bucket dogfs-bench");
   gateway.add_option("--rounds", options->rounds, "Rounds; the median is reported [default: 3]")
@@ -349,16 +316,12 @@ void add_gateway_bench(CLI::App& bench, Output& output) {
   gateway.add_flag("--secure", options->secure,
                    "The cluster speaks TLS, as after cluster up --secure");
   add_lease_option(gateway, options->lease_drift_percent);
-  gateway.callback([&output, options] { measure(output, *options, run_gateway_bench); });
 }
 
 void add_security_bench(CLI::App& bench, Output& output) {
   CLI::App& security = *bench.add_subcommand(
       "security", "Measure the cost of TLS, capabilities and encryption at rest");
-  auto options = std::make_shared<SecurityBenchOptions>();
-  output.add_json_option(security);
-  security.add_option("--dir", options->directory,
-                      "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(security, output, run_security_bench);
   security.add_option("--size", options->bytes, "Size of a large file [default: 256MiB]")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{limits::kMiB}, uint64_t{1} << 40));
@@ -371,31 +334,23 @@ void add_security_bench(CLI::App& bench, Output& output) {
       .add_option("--commands", options->commands, "Short commands in each round [default: 20]")
       ->check(CLI::Range(1, 10'000));
   add_lease_option(security, options->lease_drift_percent);
-  security.callback([&output, options] { measure(output, *options, run_security_bench); });
 }
 
 void add_tls_bench(CLI::App& bench, Output& output) {
   CLI::App& tls = *bench.add_subcommand(
       "tls", "Measure the CPU time that TLS adds to a large get, against a baseline");
-  auto options = std::make_shared<TlsBenchOptions>();
-  output.add_json_option(tls);
-  tls.add_option("--dir", options->directory,
-                 "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(tls, output, run_tls_bench);
   tls.add_option("--size", options->bytes, "Size of the file [default: 128MiB]")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{limits::kMiB}, uint64_t{1} << 34));
   tls.add_option("--rounds", options->rounds, "Rounds; the median is reported [default: 9]")
       ->check(CLI::Range(1, 99));
-  tls.callback([&output, options] { measure(output, *options, run_tls_bench); });
 }
 
 void add_python_bench(CLI::App& bench, Output& output) {
   CLI::App& python = *bench.add_subcommand(
       "python", "Read Parquet columns and small files through fsspec, beside s3fs");
-  auto options = std::make_shared<PythonBenchOptions>();
-  output.add_json_option(python);
-  python.add_option("--dir", options->directory,
-                    "New directory for the benchmark's data [default: temporary]");
+  const auto options = set_up_bench(python, output, run_python_bench);
   python.add_option("--python", options->interpreter,
                     "An interpreter with the packages dogfs, s3fs and pyarrow [default: python3]");
   python.add_option("--rows", options->rows, "Rows of the Parquet file [default: 1000000]")
@@ -404,7 +359,6 @@ void add_python_bench(CLI::App& bench, Output& output) {
       ->check(CLI::Range(1, 1'000'000));
   python.add_option("--rounds", options->rounds, "Rounds; the median is reported [default: 5]")
       ->check(CLI::Range(1, 99));
-  python.callback([&output, options] { measure(output, *options, run_python_bench); });
 }
 
 void add_namespace_bench(CLI::App& bench, Output& output) {
@@ -416,9 +370,7 @@ void add_namespace_bench(CLI::App& bench, Output& output) {
       ->check(CLI::Range(1000, 100'000'000));
   names.add_option("--directories", shape->directories, "Number of directories [default: 1000]")
       ->check(CLI::Range(1, 100'000));
-  names.callback([&output, shape] {
-    if (auto done = run_namespace_bench(output, *shape); !done) output.error(done.error());
-  });
+  names.callback(command_callback(output, shape, run_namespace_bench));
 }
 
 }  // namespace
