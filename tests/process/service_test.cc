@@ -63,7 +63,7 @@ TEST_CASE(
     while (!fs::exists(scratch / "data/identity")) ::sched_yield();  // until the cluster is created
     server.signal(signal);
     std::string said = keeper.next();
-    // Ready once while joining, and again when serving.
+    // The server reports readiness while it looks for its cluster, and again when it serves.
     if (said == "READY=1") said = keeper.next();
     CHECK_EQ(said, "STOPPING=1");
     CHECK_EQ(server.wait().exit_code, 0);

@@ -252,7 +252,8 @@ struct Guarding {
 };
 
 enum class FaultKind : uint8_t {
-  // Kill -9 at the node's `amount`-th next disk operation (0: now); restarts after `duration`.
+  // Like kill -9, with a restart after `duration`. With an `amount` n, the kill waits for the
+  // node's n-th disk operation from then on.
   kKill,
   kPowerLoss,         // like kKill, but peers get no reset, and unsynced bytes are lost or torn
   kPause,             // freezes the process, like SIGSTOP

@@ -99,7 +99,7 @@ struct WorkloadKind {
   void (*draw)(const Random&, Scenario&) = nullptr;
   // Reshapes the finished randomised run, for a workload that displaces others on some seeds.
   void (*redraw)(uint64_t seed, Scenario&) = nullptr;
-  // Counters that even runs without the workload report.
+  // Counters that every run reports, even a run without this workload.
   std::vector<std::string_view> figures = {};
   std::vector<Floor> floors = {};
   std::vector<FigureCeiling> ceilings = {};

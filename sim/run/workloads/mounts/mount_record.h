@@ -119,7 +119,7 @@ class MountRecord {
   OperationLog* operations = nullptr;
   std::string visitor;  // the host name of the unmounted client
   Tally tally;
-  // (mount, inode) pairs, kept until an fsync.
+  // The mount and the inode of each failed close, kept until an fsync.
   std::set<std::pair<uint64_t, uint64_t>> failed_closes;
   std::deque<Table> tables;
   std::deque<Copy> copies;
