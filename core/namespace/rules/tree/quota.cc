@@ -21,7 +21,7 @@ struct Need {
   uint64_t more = 0;
 };
 
-// Returns the shortfall if the change exceeds the limit `most`.
+// Returns the figures for an error message if the change exceeds the limit `most`.
 std::optional<Need> excess(const std::optional<uint64_t>& most, uint64_t used, uint64_t more,
                            uint64_t less) {
   if (!most || more <= less) return std::nullopt;
