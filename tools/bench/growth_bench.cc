@@ -231,7 +231,7 @@ Result<void> GrowthBench::run() {
 }  // namespace
 
 Result<void> run_growth_bench(Output& output, const GrowthBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   auto done = GrowthBench(output, options, signal, place.path()).run();

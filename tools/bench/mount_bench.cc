@@ -261,7 +261,7 @@ class MountBench {
 }  // namespace
 
 Result<void> run_mount_bench(Output& output, const MountBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   TRY(program, server_program());
   TRY(place, Workplace::make(options.directory));
   const auto floor = NullMount::start(place.path() / "floor");

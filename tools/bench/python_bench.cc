@@ -71,7 +71,7 @@ Result<void> measure_python(Output& output, const PythonBenchOptions& options,
 }  // namespace
 
 Result<void> run_python_bench(Output& output, const PythonBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   auto done = measure_python(output, options, signals);
   signal = signals.signal();
   return done;

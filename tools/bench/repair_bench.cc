@@ -283,7 +283,7 @@ class RepairBench {
 }  // namespace
 
 Result<void> run_repair_bench(Output& output, const RepairBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   TRY(null_system, NullSystem::start(place.path(), kNullSinks));

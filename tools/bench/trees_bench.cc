@@ -155,7 +155,7 @@ class TreesBench {
 }  // namespace
 
 Result<void> run_trees_bench(Output& output, const TreesBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(program, server_program());
   TRY(place, Workplace::make(options.directory));

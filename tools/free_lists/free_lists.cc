@@ -26,7 +26,7 @@ constexpr size_t kCoarseStep = 256;
 constexpr size_t kListedBytesMax = 8192;
 constexpr size_t kFineLists = kFineBytesMax / kFineStep;
 constexpr size_t kLists = kFineLists + (kListedBytesMax - kFineBytesMax) / kCoarseStep;
-// Of one list. All lists of a thread together hold at most 5 MiB.
+// The limits of one list. All lists of a thread together hold at most 5 MiB.
 constexpr size_t kListBytesMax = size_t{64} * 1024;
 constexpr size_t kListBlocksMax = 256;
 
@@ -35,7 +35,7 @@ struct FreeBlock {
 };
 struct FreeList {
   FreeBlock* first = nullptr;
-  size_t room = 0;  // for further blocks
+  size_t room = 0;  // how many more blocks the list accepts
 };
 constinit thread_local std::array<FreeList, kLists> free_lists;
 
@@ -52,7 +52,7 @@ constexpr size_t block_bytes(size_t list) {
 }
 static_assert(list_of(kListedBytesMax) == kLists - 1 && block_bytes(kLists - 1) == kListedBytesMax);
 
-// While it lives, the lists of its thread have room.
+// While this object lives, the free lists of its thread accept blocks.
 struct OpenLists {
   OpenLists() {
     for (size_t list = 0; list < kLists; ++list)

@@ -51,7 +51,7 @@ struct GatewayRequest {
   SsoFlags sso;
 };
 
-// A thread with less could not keep a block of a put for a second attempt.
+// A thread with less memory could not keep a block of a put for a second attempt.
 constexpr uint64_t kThreadMemory = 256 * limits::kMiB;
 constexpr uint32_t kThreadsMax = 32;
 // Whoever has a session token can try guesses of the root secret on it, without asking a gateway.

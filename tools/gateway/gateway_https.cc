@@ -40,7 +40,7 @@ std::vector<std::string> interface_addresses() {
 
 }  // namespace
 
-// Without those that no certificate can have, such as addresses with a zone.
+// Omits names that no certificate can have, such as addresses with a zone.
 std::vector<std::string> names_of_machine(std::string host) {
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
   const bool everywhere = host == "0.0.0.0" || host == "::";

@@ -106,7 +106,7 @@ class GatewayThreads {
     while (!failure()) co_await env.sleep(kLookForFailures);
   }
 
-  // These two from any thread.
+  // Both methods may be called from any thread.
   void note_failure(Error error) {
     const std::scoped_lock lock(mutex_);
     if (!failure_) failure_ = std::move(error);
@@ -120,7 +120,7 @@ class GatewayThreads {
   net::Loop::Options loop_;
   net::MovedServers moved_;
   std::mutex mutex_;
-  std::optional<Error> failure_;  // the first
+  std::optional<Error> failure_;  // the first failure of any thread
   std::vector<std::unique_ptr<net::LoopThread>> others_;
 };
 

@@ -35,7 +35,7 @@ struct UserRequest {
   std::string user;
   std::string group;
   std::string policies;  // separated by commas
-  std::string groups;    // likewise
+  std::string groups;    // separated by commas
   std::string access_key;
   std::string secret_key;
   std::string expires_in = "never";
@@ -64,7 +64,7 @@ void add_name(NameList& names, const std::string& name) {
 
 // How the secret of a new key is stored.
 struct SecretKeeping {
-  RootKey::Pair root;       // empty: it is sealed for the public halves in `trusted`
+  RootKey::Pair root;       // empty: the secret is sealed for the public keys in `trusted`
   trust::RootKeys trusted;  // empty in an open cluster
 };
 
@@ -104,7 +104,7 @@ Result<void> tell_key_variables_apart(UserRequest& request) {
   const char* const secret = std::getenv("DOGFS_SECRET_KEY");
   if (id != nullptr && secret != nullptr && *id != '\0' && *secret != '\0') {
     TRY(target, find_cluster(request.cluster));
-    // Without a key only if this key fails: the cluster notes such callers.
+    // Ask anonymously only if this key fails, because the cluster records anonymous callers.
     const auto own = trust_of(target.profile().value_or(std::nullopt));
     auto report = own && *own ? security_report(target, *own) : fail(Code::kInvalid, "no login");
     if (!report) report = security_report(target, nullptr);
@@ -321,7 +321,7 @@ Task<Result<void>> detach_policy(Context context, UserRequest request) {
       context, request, [name = request.name](NameList& names) { std::erase(names, name); });
 }
 
-// --- Their command lines ---
+// --- Command-line definitions ---
 
 using UserCommand = ClientCommand<UserRequest>;
 

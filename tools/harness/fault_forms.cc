@@ -61,8 +61,8 @@ std::ostream& operator<<(std::ostream& out, const ProgramFault& fault) {
 }
 
 Result<WallTime> sim::date_at(int64_t seconds) {
-  constexpr int64_t kFirst = 946'684'800;   // 2000
-  constexpr int64_t kLast = 4'102'444'800;  // 2100
+  constexpr int64_t kFirst = 946'684'800;   // the year 2000
+  constexpr int64_t kLast = 4'102'444'800;  // the year 2100
   if (seconds < kFirst || seconds >= kLast)
     return fail(Code::kInvalid, "the date of a simulated cluster lies in the years 2000 to 2099");
   return WallTime{seconds * 1'000'000'000};

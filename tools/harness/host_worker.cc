@@ -50,7 +50,7 @@ void HostWorker::post(std::function<void()> action) {
   });
 }
 
-// The client asks again and again until its time is over, and so a loss is final only then.
+// The client retries until its timeout, so a lost message becomes an error only then.
 Task<Result<Reply>> HostWorker::perform_with_loss(Request request, Loss loss) {
   const Instant began = stage_->world.now();
   const Instant given_up = env().now() + options().operation_limit;

@@ -19,7 +19,7 @@ namespace dogfs {
 namespace {
 
 constexpr Duration kAnswersWithin = 120s;
-// A killed program that makes so many more calls is taken to retry for ever.
+// A killed program that makes this many more calls is taken to retry for ever.
 constexpr uint32_t kCallsOfKilledMax = 1000;
 
 sim::Scenario scenario_for(const SimulatedCluster::Options& options) {

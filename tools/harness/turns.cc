@@ -14,7 +14,7 @@ namespace dogfs::sim {
 struct Turns::Program {
   std::binary_semaphore turn{0};
   std::binary_semaphore turn_over{0};
-  const std::function<bool()>* awaited = nullptr;  // null: it can go on
+  const std::function<bool()>* awaited = nullptr;  // null: the program is runnable
   bool ended = false;
   std::jthread thread;
 };

@@ -56,7 +56,7 @@ std::filesystem::path default_mount_log() {
 }
 
 Result<Descriptor> open_mount_log(const std::filesystem::path& path) {
-  std::error_code ignored;  // opening says what is wrong
+  std::error_code ignored;  // the open below reports any error
   std::filesystem::create_directories(path.parent_path(), ignored);
   Descriptor log(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   if (!log) return fail_errno(errno, "cannot write the log (choose it by --log) " + path.string());

@@ -14,7 +14,7 @@ namespace {
 
 constexpr uint64_t bit_of_signal(int signal) { return uint64_t{1} << (signal - 1); }
 
-// Their default action does not end a process.
+// The default action of these signals does not end a process.
 constexpr uint64_t kHarmlessSignals = bit_of_signal(SIGCHLD) | bit_of_signal(SIGCONT) |
                                       bit_of_signal(SIGURG) | bit_of_signal(SIGWINCH) |
                                       bit_of_signal(SIGSTOP) | bit_of_signal(SIGTSTP) |

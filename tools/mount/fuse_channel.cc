@@ -154,7 +154,7 @@ Task<> FuseChannel::serve() {
   for (size_t size = 0; (size = co_await receive()) > 0;) dispatch(memory_.data(), size);
 }
 
-// A write that nearly fills the memory keeps it, and saves a copy.
+// A write that nearly fills the request buffer takes the buffer over, which saves a copy.
 Buffer FuseChannel::keep(ByteView bytes) {
   if (bytes.size() < kFuseTransferBytesMax / 8 * 7) return Buffer::copy(bytes);
   const auto offset = static_cast<size_t>(bytes.data() - memory_.data());
@@ -170,7 +170,7 @@ Task<> FuseChannel::notify(std::function<int()> call) {
       });
 }
 
-// It fails only for a node that the kernel does not have, which needs no invalidation.
+// The call fails only for a node that the kernel does not have, which needs no invalidation.
 Task<> FuseChannel::invalidate(mount::NodeNumber node, uint64_t offset) {
   return notify([session = session_, node, offset] {
     return ::fuse_lowlevel_notify_inval_inode(session, node, static_cast<off_t>(offset), 0);
@@ -183,7 +183,7 @@ Task<> FuseChannel::forget_name(mount::NodeNumber directory, std::string name) {
   });
 }
 
-// It touches no page, so the kernel waits for no request.
+// This invalidation touches no page, so the kernel waits for no request.
 void FuseChannel::outdate(mount::NodeNumber node) {
   ::fuse_lowlevel_notify_inval_inode(session_, node, -1, 0);
 }

@@ -24,7 +24,7 @@ namespace {
 using mount::Outcome;
 
 constexpr unsigned kBackgroundRequestsMax = 128;
-// About what the mount needs for each inode that the kernel holds, four times over.
+// About four times the memory that the mount needs for each inode that the kernel holds.
 constexpr size_t kBudgetBytesPerInode = 4096;
 
 int reply_entry(fuse_req_t request, const Outcome<mount::Entry>& entry) {
@@ -67,7 +67,7 @@ void on_init(void* shell, fuse_conn_info* connection) {
   connection->want |= connection->capable & FUSE_CAP_DONT_MASK;
   if (static_cast<FuseShell*>(shell)->kernel_checks_modes)
     connection->want |= connection->capable & FUSE_CAP_POSIX_ACL;
-  // A snapshot's files cannot be claimed, so the kernel keeps their locks by itself.
+  // A snapshot's files cannot be leased, so the kernel keeps their locks by itself.
   if (static_cast<FuseShell*>(shell)->files.shows_snapshot())
     connection->want &= ~(FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS);
   connection->max_write = kFuseTransferBytesMax;

@@ -16,7 +16,7 @@ constexpr Duration kLookAtCallersEvery = 500ms;
 // For a caller that may have been killed, but /proc cannot tell.
 constexpr Duration kDoubtfulCallerWaits = 10s;
 
-// The others change handles or locks in several steps.
+// The excluded requests change handles or locks in several steps, and must run to their end.
 bool is_cancellable(uint32_t opcode) {
   return opcode != FUSE_OPEN && opcode != FUSE_CREATE && opcode != FUSE_FLUSH &&
          opcode != FUSE_SETLK && opcode != FUSE_SETLKW;

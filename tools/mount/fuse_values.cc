@@ -19,7 +19,7 @@ using metadata::LockType;
 constexpr int64_t kNanosecondsPerSecond = 1'000'000'000;
 constexpr uint64_t kSectorBytes = 512;
 constexpr uint64_t kSpaceUnitBytes = 4096;
-// Libraries read and buffer so much at a time. More would make their small reads expensive.
+// Libraries read and buffer this much at a time. More would make their small reads expensive.
 constexpr blksize_t kPreferredBytes = 64 * limits::kKiB;
 
 constexpr std::array<std::pair<FileType, mode_t>, 6> kTypeBits{{

@@ -75,7 +75,7 @@ bool lies_in(const std::filesystem::path& path, const std::filesystem::path& dir
   return !relative.empty() && *relative.begin() != "..";
 }
 
-// A mount whose processes were all killed is taken out of the way.
+// A mount whose processes were all killed is unmounted first.
 Result<std::filesystem::path> free_mount_point(const std::string& given) {
   TRY(directory, resolve_mount_point(given));
   if (const auto mounted = find_mount(directory)) {

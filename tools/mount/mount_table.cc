@@ -132,7 +132,7 @@ Result<void> remove_mount(const MountEntry& mount, bool lazily) {
   return fail_errno(error, "cannot unmount " + mount.directory.string());
 }
 
-// Root can do it without the file system fusectl, which containers lack.
+// Root can abort a mount without the file system fusectl, which containers lack.
 void abort_mount(const MountEntry& mount) {
   const std::string minor = mount.device.substr(mount.device.find(':') + 1);
   std::ofstream("/sys/fs/fuse/connections/" + minor + "/abort") << "1";

@@ -18,7 +18,7 @@ namespace {
 constexpr int kReportSocket = SOCK_SEQPACKET | SOCK_CLOEXEC;
 constexpr size_t kReportBytesMax = 8192;
 
-// In the abstract namespace, so that no file is left behind.
+// The socket is in the abstract namespace, so that no file is left behind.
 sockaddr_un supervisor_address(std::string_view device) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;

@@ -43,7 +43,7 @@ bool has_only_threads_left(pid_t worker) {
   return status.find(") Z ") != std::string::npos;
 }
 
-// The workers inherit it.
+// Shared memory that each worker inherits from the supervisor.
 struct WorkerMemory {
   Handshake handshake = {};
   mount::Handover handover;
@@ -73,7 +73,7 @@ class MountSupervisor {
   Result<void> mount_and_start() {
     TRY(device, mount_fuse_device(plan_));
     device_ = std::move(device);
-    // Not earlier: on an automount point, only the automounter's process group does not wait.
+    // Call setsid() only now: on an automount point, every other process group would block.
     if (plan_.in_background) ::setsid();
     memory_.handshake = {};
     // Handles end with their connection. Lost writes have yet to be reported.
@@ -130,7 +130,7 @@ class MountSupervisor {
     }
   }
 
-  // Its status. Nothing: it could not end, and the connection was aborted to free it.
+  // Returns the worker's exit status, or nothing if it hung and the connection was aborted.
   std::optional<int> await_worker() {
     for (bool was_stuck = false;;) {
       int status = 0;
@@ -150,7 +150,7 @@ class MountSupervisor {
     }
   }
 
-  // False: none came for a second.
+  // Returns false if no signal arrived within a second.
   bool take_signal() {
     pollfd readable{.fd = signals_.get(), .events = POLLIN, .revents = 0};
     signalfd_siginfo signal{};

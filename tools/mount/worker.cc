@@ -73,7 +73,7 @@ mount::MountOptions options_of(const MountPlan& plan, uint16_t generation,
   return options;
 }
 
-// It never is destroyed: the process ends while its tasks wait.
+// This object is never destroyed: the process ends while its tasks wait.
 class MountWorker {
  public:
   MountWorker(const MountPlan& plan, net::Loop& loop, net::Process& process, WorkerStart start)
@@ -126,7 +126,7 @@ class MountWorker {
     co_return Result<void>();
   }
 
-  // Requests wait for it, each within the mount's timeout.
+  // Retries until the mount is attached. Each request waits for that, up to the mount's timeout.
   Task<> attach() {
     for (;;) {
       const auto attached = co_await files_.attach();

@@ -15,13 +15,13 @@
 namespace dogfs::tool {
 namespace {
 
-// Among a worker's last words, before the number of worlds so far and the nanoseconds of the last.
+// In a crashed worker's stderr, this precedes the count of worlds and the last world's time in ns.
 constexpr std::string_view kCrashMark = "\ncrashed in world ";
 
 // Fewer runs of a worker do not repay the clearing of huge pages.
 constexpr uint64_t kRunsForHugePages = 4;
 
-// What the handler of a signal tells. A worker has one thread.
+// The state that the crash handler prints. A worker has one thread.
 const sim::World* volatile running_world = nullptr;
 volatile int worlds_of_run = 0;
 
@@ -38,7 +38,7 @@ void tell_time_of_crash(int number) {
   std::ignore = std::raise(number);
 }
 
-// On a stack of its own, since the crash may be an overflow of the usual stack.
+// The handler has its own stack, since the crash may be an overflow of the usual stack.
 void catch_crashes() {
   static std::array<char, 256 << 10> spare;
   const stack_t stack{.ss_sp = spare.data(), .ss_flags = 0, .ss_size = spare.size()};

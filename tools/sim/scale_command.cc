@@ -21,7 +21,7 @@ struct ScaleRequest {
   std::optional<uint64_t> servers, seed;
 };
 
-// Returns the creates a second.
+// Returns the file creations per second.
 Result<double> report_scale(Output& output, const sim::ScaleShape& shape, double yardstick) {
   TRY(figures, sim::run_at_scale(shape));
   const double rate =

@@ -27,12 +27,12 @@ constexpr uint32_t kGatedCalls[] = {SYS_pread64,   SYS_preadv2,   SYS_pwrite64, 
 #endif
 };
 
-// Of the simulated disk, which a slow one takes so many times.
+// The latencies of the simulated disk, which a slow disk multiplies by its factor.
 constexpr Duration kAccessTime = 60us;
 constexpr Duration kSyncTime = 400us;
 
-// For the calling thread, and the processes that it starts. It guards nothing, so it need not look
-// at the architecture of a call.
+// Installs the filter for the calling thread, and the processes that it starts. It is not a
+// security boundary, so it need not look at the architecture of a call.
 Result<int> install_gate_filter() {
   constexpr auto kCalls = static_cast<uint8_t>(std::size(kGatedCalls));
   std::vector<sock_filter> code = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr))};
@@ -67,7 +67,7 @@ bool lies_in(const std::filesystem::path& file, const std::filesystem::path& dir
   return std::ranges::mismatch(directory, file).in1 == directory.end();
 }
 
-// True if the call reads a bad sector. One that writes over it mends it.
+// True if the call reads a bad sector. A write over the sector repairs it.
 bool meets_bad_sector(const seccomp_notif& call, const std::string& descriptor,
                       std::vector<DiskGate::BadSector>& sectors) {
   struct stat file{};
@@ -86,7 +86,7 @@ DiskGate::~DiskGate() {
   for (const auto& [listener, server] : listeners_) ::close(listener);
 }
 
-// A filter cannot be taken off again, so a thread is spent on it.
+// A seccomp filter cannot be removed, so a throwaway thread installs it.
 Result<void> DiskGate::start_behind(const std::string& server,
                                     std::vector<std::filesystem::path> disks,
                                     const std::function<Result<void>()>& start) {

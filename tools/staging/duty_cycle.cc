@@ -9,7 +9,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Far below an election timeout, so that the server is slow and not silent.
+// Far below an election timeout, so that the server is slow and not unresponsive.
 constexpr Duration kDutyPeriod = 20ms;
 constexpr Duration kDutyTurnMin = 1ms;
 

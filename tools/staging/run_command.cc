@@ -42,7 +42,7 @@ struct RunRequest {
   bool plan = false;
 };
 
-// What became of one file.
+// The results of one scenario file.
 struct Verdicts {
   std::string name;
   bool simulated = false;  // passed in the simulator
@@ -92,7 +92,7 @@ bool simulate(Output& output, const sim::Scenario& scenario, uint64_t seed) {
   return result.ok();
 }
 
-// In `wanted`, or else in one that goes when the run has passed.
+// Runs in the directory `wanted`, or in a temporary directory that is removed if the run passes.
 Result<Verdicts> run_one(Output& output, const sim::Scenario& scenario, const std::string& wanted,
                          const RunRequest& request) {
   const uint64_t seed = request.seed.value_or(scenario.seed.value_or(1));
@@ -155,11 +155,11 @@ void print_plans(Output& output, const std::vector<sim::Scenario>& scenarios, bo
       fmt::format("{} of {} can be staged whole", whole, counted(scenarios.size(), "scenario")));
 }
 
-// An error ends it: what keeps one cluster from being judged would keep the next one, too.
+// Stops at the first error, because its cause would also affect the remaining scenarios.
 Result<void> run(Output& output, const RunRequest& request) {
   std::vector<sim::Scenario> scenarios;
   for (const std::string& file : request.scenarios) {
-    // So that scenarios/*.json names them all.
+    // Skip the schema, so that scenarios/*.json can be passed.
     if (request.scenarios.size() > 1 && fs::path(file).filename() == "schema.json") continue;
     TRY(scenario, read_scenario(file));
     scenarios.push_back(std::move(scenario));

@@ -17,7 +17,7 @@ namespace {
 constexpr uint16_t kServerPort = 7000;  // each server has an address of its own
 constexpr const char* kAway = ".away";
 
-// What a path begins with before its disk is mounted elsewhere.
+// The path to which a data directory is moved while its disk counts as unmounted.
 fs::path away(const fs::path& disk) { return disk.string() + kAway; }
 
 Result<void> move_directory(const fs::path& from, const fs::path& to) {
@@ -109,7 +109,7 @@ Result<void> StagedCluster::kill(const LocalNode& node) {
   return kill_server(cluster_, node);
 }
 
-// One that is not there is paused by being down.
+// A server that is not running is not an error: being down has the effect of a pause.
 Result<void> StagedCluster::signal(const LocalNode& node, int number) {
   auto sent = cluster_.process(node).signal(number);
   if (!sent && sent.error().is(Code::kNotFound)) return {};

@@ -157,7 +157,7 @@ Task<bool> StagedFaults::await_trap(std::string victim, uint64_t operations) {
   co_return sprung;
 }
 
-// Of the machine, which may take its time.
+// Applies the fault to the real machine, which may take a while.
 Task<StagedFaults::End> StagedFaults::begin(Fault fault, std::string victim) {
   ++begun_;
   if (takes_down(fault.kind)) recording_.set_running(victim, clock_.now(), false);
@@ -180,7 +180,7 @@ Task<> StagedFaults::begin_lasting() {
   for (const Fault& planned : scenario_.lasting) {
     Fault fault = planned;
     if (!can_stage(fault)) continue;
-    // Of two that are cut off from each other, either may be the one that the leader does not hear.
+    // Of two partitioned servers, either may be the server that the leader cannot reach.
     if (const auto peers = victims(fault.peer); peers.size() == 1) {
       fault.peer = peers.front();
       excused_.insert(fault.peer);

@@ -18,13 +18,13 @@
 namespace dogfs::tool {
 namespace {
 
-constexpr const char* kNetwork = "10.77.0";  // seen in here alone
+constexpr const char* kNetwork = "10.77.0";  // visible only inside the staged network
 constexpr const char* kBridge = "hub";
 constexpr const char* kInterface = "eth";  // of each server's machine
 constexpr const char* kDelayDevice = "late";
 constexpr const char* kNobody = "02:00:00:00:00:00";
 
-// A program of the package iproute2. What it prints is dropped, but for errors.
+// Runs a program of iproute2, and discards its output except for errors.
 Result<void> run_iproute(std::vector<std::string> words) {
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
@@ -71,7 +71,7 @@ int this_space() { return ::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXE
 
 void write_line(const char* path, const std::string& line) { std::ofstream(path) << line; }
 
-// Root's rights, or those that a user has in a user namespace, where he is root to himself.
+// Enters a new network namespace: as root, or else inside a new user namespace.
 Result<void> leave_network() {
   if (::unshare(CLONE_NEWNET) == 0) return {};
   const uid_t user = ::geteuid();

@@ -32,7 +32,7 @@ constexpr Duration kLook = 200ms;
 constexpr Duration kLookAtWorkloadsEvery = 20ms;
 constexpr Duration kLookAfterEvery = 1s;
 
-// Since the cluster stood. Any thread may read it.
+// The time since the cluster became ready. Any thread may read it.
 class MachineClock final : public sim::RunClock {
  public:
   void begin() {
@@ -117,7 +117,7 @@ class Run {
                                 what));
   }
 
-  // False, and a breach of liveness, when the task has not ended in time.
+  // Returns false and records a liveness violation if the task has not ended in time.
   Task<bool> in_time(Env& env, Duration limit, const char* what, Task<Result<bool>> task) {
     const auto done = co_await within(env, limit, std::move(task));
     if (done) co_return true;
@@ -203,7 +203,7 @@ class Run {
     tell("all servers run; every file is read");
     verified_ = co_await take(env, workloads_.verifying());
     if (!verified_) co_return;
-    // What stays broken, or was lost for good, may leave blocks that lack shards.
+    // A permanent fault may leave blocks that lack shards, so the check is skipped then.
     if (scenario_.expect.durable && faults.excused().empty())
       co_await in_time(env, kMendedWithin, "every block has all its shards, each where it belongs",
                        await_redundancy(env, watch.admin()));
@@ -216,7 +216,7 @@ class Run {
     tell("the logs of several groups are not judged; the history is, by the search for an order");
   }
 
-  // As far as the leader knows.
+  // Waits until the leader reports full redundancy.
   Task<Result<bool>> await_redundancy(Env& env, nodes::GroupAdmin& admin) {
     for (;; co_await env.sleep(kLook)) {
       const auto view = co_await admin.view();
@@ -277,7 +277,7 @@ class Run {
     return {};
   }
 
-  // Behind record(), which reads the servers' logs.
+  // Call it after record(), which reads the servers' logs.
   sim::ServiceTable judge_service() {
     sim::ServiceRecord service;
     service.samples = workloads_.samples();

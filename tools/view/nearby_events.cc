@@ -14,14 +14,14 @@ struct Happening {
   Instant at;
   uint32_t node = 0;
   std::string text;
-  size_t order = 0;  // among those of one instant
+  size_t order = 0;  // among the events of one instant
 };
 
 std::vector<Happening> happenings_of(const sim::Recording& recording) {
   std::vector<Happening> all;
   for (const auto& note : recording.notes()) all.push_back({note.at, note.node, note.text});
   for (const auto& span : recording.spans()) {
-    if (span.kind == SpanKind::kDown) continue;  // the notes say so
+    if (span.kind == SpanKind::kDown) continue;  // the notes report downtime
     const bool operation = span.kind == SpanKind::kOperation;
     const std::string_view verb = operation                       ? "begins: "
                                   : span.kind == SpanKind::kFault ? "fault: "

@@ -28,7 +28,7 @@ std::string view_file(std::string_view name) {
   return std::string(std::ranges::find(kViewFiles, name, &ViewFile::name)->text);
 }
 
-// Each text stands once in the page, and rows name it by its number.
+// Each text is stored once in the page, and rows name it by its number.
 class Texts {
  public:
   size_t operator()(const std::string& text) {
@@ -74,7 +74,7 @@ void add_events(const sim::Recording& recording, json& run) {
   run["texts"] = text.list();
 }
 
-// "<" could end the element that holds it.
+// Escapes "<", which could end the HTML element that holds the data.
 std::string data_of(const sim::Recording& recording) {
   json run = {{"title", recording.title},         {"command", recording.command},
               {"simulated", recording.simulated}, {"ended", microseconds_of(recording.ended)},

@@ -144,7 +144,7 @@ class Picture {
   const Lanes layout_;
   Instant until_;
   std::optional<Instant> failed_;
-  std::map<uint32_t, Svg::Point> lanes_;  // the top and the height of each node's
+  std::map<uint32_t, Svg::Point> lanes_;  // the top and the height of each node's lane
   std::set<std::tuple<SpanKind, sim::Outcome, double, int>> drawn_;
   std::map<double, double> labelled_until_;  // by row
   Svg svg_;

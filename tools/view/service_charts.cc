@@ -43,7 +43,7 @@ class ServiceCharts {
     }
   }
 
-  // On a scale of powers of ten.
+  // Draws the latency chart on a logarithmic scale.
   void draw_latency() {
     const double floor = name_chart(1, "Latency", "log scale");
     double low = 99;
@@ -81,7 +81,7 @@ class ServiceCharts {
   static constexpr double kChart = kServiceChartsHeight / 2;
   static constexpr double kPlot = kChart - 14;
 
-  // Of the microseconds.
+  // The base-10 logarithm of the time in microseconds.
   static double power_of(Duration time) {
     return std::log10(std::max(1.0, static_cast<double>(time / 1us)));
   }
@@ -89,7 +89,7 @@ class ServiceCharts {
     return frame_.x_of(Instant(service_.length * static_cast<int64_t>(step)));
   }
 
-  // Returns the chart's floor.
+  // Draws the chart's title, and returns the y of its bottom edge.
   double name_chart(int number, const char* name, const char* unit) {
     const double top = frame_.top + number * kChart;
     svg_.text({frame_.names, top + 22}, name, "");

@@ -30,7 +30,7 @@ Result<void> check(const DataBenchOptions& options) {
 
 Result<void> run_data_bench(Output& output, const DataBenchOptions& options, int& signal) {
   TRY_VOID(check(options));
-  HeldSignals signals;         // declared first, so it outlives all cleanup
+  HeldSignals signals;         // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);  // a closed sink or output pipe gives an error instead
   TRY(place, Workplace::make(options.directory));
   TRY(null_system, NullSystem::start(place.path(), kShards));

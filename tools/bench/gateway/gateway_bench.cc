@@ -330,7 +330,7 @@ Result<void> measure_gateway(Output& output, const GatewayBenchOptions& options,
 }  // namespace
 
 Result<void> run_gateway_bench(Output& output, const GatewayBenchOptions& options, int& signal) {
-  const HeldSignals signals;  // declared first, so it outlives all cleanup
+  const HeldSignals signals;  // holds signals until all cleanup is done
   TRY(place, Workplace::make(options.directory));
   TRY(cluster, LocalCluster::create(
                    place.path() / "cluster",

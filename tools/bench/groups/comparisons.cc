@@ -43,7 +43,7 @@ std::vector<std::string> comparison_names() {
 }
 
 Result<void> run_comparisons(Output& output, const ComparisonOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   ComparisonOptions ordered = options;

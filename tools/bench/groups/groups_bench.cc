@@ -318,7 +318,7 @@ Result<void> GroupsBench::run(const std::filesystem::path& directory, GroupedSha
 }  // namespace
 
 Result<void> run_groups_bench(Output& output, const GroupsBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   GroupsBench bench(output, options, signal);

@@ -46,7 +46,7 @@ double milliseconds(Duration duration) {
 }  // namespace
 
 Result<void> run_failover_bench(Output& output, const FailoverBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   TRY(bench, BenchCluster::start(place.path() / "cluster", signal));

@@ -66,7 +66,7 @@ class MetaBench {
   Output& output_;
   const MetaBenchOptions& options_;
   int& signal_;
-  HeldSignals signals_;  // outlives all that has to be cleaned up
+  HeldSignals signals_;  // holds signals until all cleanup is done
   std::optional<Workplace> place_;
   std::optional<NullLog> null_;
   std::optional<NullGroup> null_group_;

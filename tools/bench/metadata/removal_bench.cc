@@ -167,7 +167,7 @@ class RemovalBench {
 }  // namespace
 
 Result<void> run_removal_bench(Output& output, const RemovalBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   TRY(cluster, LocalCluster::create(place.path() / "cluster",

@@ -168,7 +168,7 @@ class SnapshotsBench {
 
 Result<void> run_snapshots_bench(Output& output, const SnapshotsBenchOptions& options,
                                  int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   ::signal(SIGPIPE, SIG_IGN);
   TRY(place, Workplace::make(options.directory));
   const LocalClusterShape shape{.chunk = 3, .policy = "rs-2-1"};

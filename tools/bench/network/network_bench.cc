@@ -280,7 +280,7 @@ std::vector<std::string> network_row_names() {
 }
 
 Result<void> run_network_bench(Output& output, const NetworkBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   (void)std::signal(SIGPIPE, SIG_IGN);
   auto done = measure_networks(output, options, signals);
   signal = signals.signal();

@@ -234,7 +234,7 @@ void SecurityBench::report(Output& output) const {
 }  // namespace
 
 Result<void> run_security_bench(Output& output, const SecurityBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   (void)std::signal(SIGPIPE, SIG_IGN);
   for (const char* variable : {"DOGFS_ACCESS_KEY", "DOGFS_SECRET_KEY"}) ::unsetenv(variable);
   TRY(program, server_program());

@@ -171,7 +171,7 @@ void TlsBench::report(Output& output) const {
 }  // namespace
 
 Result<void> run_tls_bench(Output& output, const TlsBenchOptions& options, int& signal) {
-  HeldSignals signals;  // outlives all that has to be cleaned up
+  HeldSignals signals;  // holds signals until all cleanup is done
   (void)std::signal(SIGPIPE, SIG_IGN);
   for (const char* variable : {"DOGFS_ACCESS_KEY", "DOGFS_SECRET_KEY"}) ::unsetenv(variable);
   TRY(place, Workplace::make(options.directory));

@@ -12,7 +12,7 @@
 namespace dogfs::tool {
 namespace {
 
-// What other tools call the same thing.
+// The names that other tools use for our commands.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 21> kOtherNames{
     {{"copy", "cp"},        {"delete", "rm"},    {"del", "rm"},          {"remove", "rm"},
      {"dir", "ls"},         {"list", "ls"},      {"move", "mv"},         {"rename", "mv"},
@@ -21,7 +21,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 21> kOtherNa
      {"restart", "start"},  {"simulate", "sim"}, {"benchmark", "bench"}, {"undelete", "restore"},
      {"recover", "restore"}}};
 
-// Ends a word that is to be read as it is: no argument of a program can hold it.
+// A suffix that marks a word as literal. No program argument can contain this byte.
 constexpr char kWhole = '\0';
 
 void mark_whole(std::string& word) {
@@ -45,7 +45,7 @@ CLI::App* find_command(CLI::App& app, const std::string& name) {
   return found == commands.end() ? nullptr : *found;
 }
 
-// Every command of this name, wherever it is.
+// Finds every command of this name, at any depth.
 void find_everywhere(CLI::App& app, const std::string& name, std::vector<std::string>& found) {
   for (CLI::App* command : commands_of(app)) {
     if (command->get_name() == name) found.push_back(full_name(*command));
@@ -59,8 +59,8 @@ std::string other_name(const std::string& word) {
   return word;
 }
 
-// The command that was meant by a word that there is not: the same one elsewhere, or one that is
-// called so by others, or one whose name is near.
+// Suggests a command for an unknown word: a command of that name at another level, a command that
+// other tools call so, or a command with a similar name.
 std::string meant_command(CLI::App& root, CLI::App& level, const std::string& word) {
   std::vector<std::string> found;
   const std::string ours = other_name(word);
@@ -101,7 +101,7 @@ bool takes_next(const CLI::Option* option, const std::string& word) {
   return takes_value(option) && word.size() == option_name(word).size();
 }
 
-// The same for an option of this command that may be the last of several letters: "-fn".
+// Whether this option takes the next word as its value. It may end a group of letters: "-fn".
 bool takes_next(const CLI::App& command, const std::string& word) {
   if (!is_option(word)) return false;
   if (word.starts_with("--")) return takes_next(command.get_option_no_throw(word), word);
@@ -118,7 +118,7 @@ struct Early {
   std::vector<std::string> words;
 };
 
-// What follows an option that nobody knows is its value if it can be nothing else.
+// The word after an unknown option is taken as its value if it can be nothing else.
 Early take_option(CLI::App& level, const std::vector<std::string>& words, size_t& at) {
   const std::string& word = words[at++];
   Early option{.name = option_name(word), .words = {word}};
@@ -130,7 +130,7 @@ Early take_option(CLI::App& level, const std::vector<std::string>& words, size_t
   return option;
 }
 
-// On the way from a level to a command below it: options that only the upper one has are its own.
+// On descending to a subcommand, emits the pending options that only the parent command has.
 void settle(CLI::App& level, CLI::App& command, std::vector<Early>& early,
             std::vector<std::string>& arranged) {
   std::vector<Early> still;
@@ -174,8 +174,8 @@ std::string no_option(const CLI::App& command, const std::string& word) {
                 nearest_word((one_dash ? "-" : "") + name, option_names(command)), command);
 }
 
-// The rest of a command line, where no more commands follow. What an option takes stays as it is:
-// "-n -5".
+// The rest of a command line, where no more commands follow. An option's value stays as it is: "-n
+// -5".
 std::vector<std::string> arrange_rest(const CLI::App& command, std::span<const std::string> words) {
   std::vector<std::string> arranged;
   size_t at = 0;

@@ -18,7 +18,7 @@ namespace {
 constexpr size_t kHelpWidth = 80;
 constexpr size_t kOptionColumn = 26;
 constexpr size_t kCommandColumn = 16;
-// Stands for a blank at which no line may end.
+// A placeholder for a non-breaking space.
 constexpr char kTie = '\x1f';
 
 // Continues `line` with the words of `text`. Further lines begin at `column`.
@@ -130,7 +130,7 @@ std::string options_section(const CLI::App& command, bool positional) {
   return (positional ? "\nPositionals:\n" : "\nOptions:\n") + entries;
 }
 
-// In the order of the topics. A command without a topic comes last.
+// Lists the subcommands in the order of the help topics. A command without a topic comes last.
 std::string commands_section(const CLI::App& command) {
   std::vector<const CLI::App*> commands = listed_commands(command);
   if (commands.empty()) return "";

@@ -166,7 +166,7 @@ class ClusterKeeper {
     }
   }
 
-  // Like wait(), but the end of a child does not shorten the pause.
+  // Like wait(), but a child's exit does not shorten the pause.
   bool rest(Duration pause) {
     const auto end = std::chrono::steady_clock::now() + pause;
     while (std::chrono::steady_clock::now() < end && wait(kTick)) {

@@ -20,7 +20,7 @@ Task<bool> ClusterJoining::done() {
     const auto answer = co_await rpc_.call<proto::MetadataStatusReply>(
         missing_.back().address, rpc::Method::kMetadataStatus, proto::MetadataStatusRequest(),
         kAnswerLimit);
-    // A chunk server has no such method.
+    // A chunk server answers kUnsupported, which also proves that it has joined.
     if (!answer && !answer.error().is(Code::kUnsupported)) co_return false;
     missing_.pop_back();
   }

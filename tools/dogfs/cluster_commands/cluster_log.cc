@@ -11,7 +11,7 @@ std::string last_complaint(const ServerProcess& process) {
   std::istringstream log(process.log_tail());
   std::string last;
   for (std::string line; std::getline(log, line);) {
-    // The disks of a local cluster always are; it is never why a server is away.
+    // The disks of a local cluster always share a file system, so that warning explains nothing.
     if (line.contains("are on the same file system")) continue;
     for (const std::string_view mark : {" warning ", " error "}) {
       const size_t level = line.substr(0, 40).find(mark);

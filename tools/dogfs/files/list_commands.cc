@@ -70,7 +70,7 @@ void sort_entries(const ListRequest& request, std::vector<ListEntry>& entries) {
   if (request.reversed) std::ranges::reverse(entries);
 }
 
-// Shows what is in a directory; the directories among it are put before `next`, in their order.
+// Lists a directory, and puts its subdirectories at the front of `next`, in order.
 Task<Result<void>> list_directory(Context context, ListRequest request, std::string path,
                                   std::deque<std::string>& next) {
   std::vector<std::string> directories;
@@ -82,7 +82,7 @@ Task<Result<void>> list_directory(Context context, ListRequest request, std::str
         directories.push_back(place);
     }
   };
-  std::vector<ListEntry> held;  // all of them, when the order is another than theirs
+  std::vector<ListEntry> held;  // all entries, if they must be sorted before printing
   DirectoryReader reader(context.client, path);
   while (!reader.at_end()) {
     CO_TRY(page, co_await reader.next());

@@ -27,7 +27,7 @@ struct ReadRequest {
   std::optional<uint64_t> length;
 };
 
-// Of head and tail.
+// The parsed command line of head and tail.
 struct EndRequest {
   static constexpr bool kPrintsBytes = true;
   std::string cluster;
@@ -37,7 +37,7 @@ struct EndRequest {
   bool follows = false;
 };
 
-// "5", or with a sign what it means there: all but the last 5, or from the fifth on.
+// A count such as "5". "-5" means all but the last 5, and "+5" means from the fifth on.
 struct Part {
   bool lines = true;
   Bound count;
@@ -120,7 +120,7 @@ class FirstLines final : public nodes::ByteSink {
   uint64_t lines_;
 };
 
-// Headings between several files go the way that their bytes go.
+// Writes the headings between several files to the same sink as their bytes.
 class Titles {
  public:
   explicit Titles(const EndRequest& request)
@@ -202,7 +202,7 @@ Task<Result<void>> head(Context context, EndRequest request) {
 struct Followed {
   std::string path;
   metadata::FileVersion version;
-  uint64_t position = 0;  // so far it was printed
+  uint64_t position = 0;  // the file has been printed up to this offset
   bool gone = false;
 };
 
@@ -280,8 +280,8 @@ Task<Result<void>> print_tail(Context context, Part part, Titles& titles,
   co_return Result<void>();
 }
 
-// What came behind the end since the last time. A file that was replaced or cut is read from its
-// start, one that is gone is waited for: that is how logs are rotated.
+// Prints the bytes appended since the last poll. To follow log rotation, a replaced or truncated
+// file is read from its start, and a missing file is waited for.
 Task<Result<void>> look_again(Context context, Titles& titles, Followed& file) {
   const auto found = co_await context.client.stat(file.path);
   if (!found) {
@@ -298,7 +298,7 @@ Task<Result<void>> look_again(Context context, Titles& titles, Followed& file) {
   }
   file.version = attributes.version();
   auto printed = co_await print_from(context, titles, file, attributes.length);
-  if (!printed && printed.error().is(Code::kUnavailable)) co_return Result<void>();  // next time
+  if (!printed && printed.error().is(Code::kUnavailable)) co_return Result<void>();  // retry later
   co_return printed;
 }
 

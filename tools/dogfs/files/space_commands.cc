@@ -47,8 +47,8 @@ void show_use(Output& output, const UseRequest& request, const std::string& path
       quota.entries.value_or(use.entries) == 1 ? "entry  " : "entries", printable(path)));
 }
 
-// What lies in a directory before the directory itself, which so is its sum. Only a directory has a
-// line; one that is gone meanwhile has none. The trash has one for all that is in it.
+// Prints subdirectories before their parent, whose line is thus the total. Only directories get a
+// line, unless they were removed meanwhile. The whole trash gets a single line.
 Task<Result<void>> measure(Context context, UseRequest request, std::string path, uint64_t depth) {
   if (depth > 0) {
     DirectoryReader reader(context.client, path);
@@ -69,7 +69,7 @@ Task<Result<void>> measure(Context context, UseRequest request, std::string path
   co_return Result<void>();
 }
 
-// A script gets the one line that it asks for, unless it says how deep it wants to look.
+// With --json only the total is printed, unless a depth is given.
 Task<Result<void>> measure_all(Context context, UseRequest request) {
   const bool one = request.summary || (context.output.json() && !request.depth);
   const uint64_t depth = one ? 0 : request.depth.value_or(UINT64_MAX);
@@ -175,7 +175,7 @@ struct QuotaRequest {
   std::optional<std::string> entries;
 };
 
-// What is not given stays as it is; "none" takes the limit away.
+// An absent option keeps the current limit, and "none" removes the limit.
 Result<std::optional<uint64_t>> new_limit(const std::optional<std::string>& text,
                                           std::optional<uint64_t> now) {
   if (!text) return now;

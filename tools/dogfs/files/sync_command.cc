@@ -52,7 +52,7 @@ struct SyncRequest {
 
 struct Sides {
   std::string local;
-  std::string path;  // of the cluster
+  std::string path;  // the path in the cluster
   bool upload = false;
   const std::string& from() const { return upload ? local : path; }
   const std::string& to() const { return upload ? path : local; }
@@ -78,7 +78,7 @@ Result<Sides> sides_of(const SyncRequest& request) {
   return Sides{.local = local, .path = path, .upload = to_cluster};
 }
 
-// Reads a local file beside the bytes that come; refuses the first that differ, which ends the get.
+// Compares incoming bytes with a local file. The first difference fails the write, ending the get.
 class Comparison final : public nodes::ByteSink {
  public:
   explicit Comparison(LocalSource& local) : local_(local) {}
@@ -239,7 +239,7 @@ class Sync {
                    sides_.from(), sides_.upload ? "put" : "get", sides_.from(), sides_.to());
   }
 
-  // Those whose bytes differ are to be copied.
+  // Compares the contents of equally long files, and adds differing files to the copy list.
   Task<> compare() {
     co_await perform_all(context_.env, kComparedAtOnce, plan_.compared.size(),
                          [&](size_t i) { return compare_one(plan_.compared[i]); });
@@ -264,7 +264,7 @@ class Sync {
     co_return !comparison.differs();
   }
 
-  // What is below one directory of each side, and the directory itself.
+  // Copies a directory and its tree from one side to the other.
   Task<Result<void>> copy(Sides sides, CarriedAttributes top, Tree directories, Tree files) {
     auto copies = copies_of(files, sides.local, sides.path);
     if (sides.upload) {
@@ -294,8 +294,8 @@ class Sync {
     }
   }
 
-  // What is in the way stays until all that is to take its place has come, beside it. The first of
-  // the tree is that itself; its path is "".
+  // The conflicting entry stays until its replacement has been fully copied beside it. The first
+  // entry of `tree` is the replacement itself, with the path "".
   Task<Result<void>> replace(TreeEntry old, Tree tree) {
     const fs::path name = old.path;
     Result<std::string> begin = procedures::part_begin(name.filename().string());
@@ -309,7 +309,7 @@ class Sync {
     sides.local = below_local(sides_.local, sides_.upload ? old.path : beside);
     sides.path = path_below(sides_.path, sides_.upload ? beside : old.path);
     const TreeEntry left{.path = beside, .directory = true, .attributes = {}};
-    CO_TRY_VOID(co_await remove_one(left, true));  // by one that was cut off
+    CO_TRY_VOID(co_await remove_one(left, true));  // left by an interrupted sync
     Result<void> copied;
     if (tree[0].directory) {
       const CarriedAttributes top = tree[0].attributes;
@@ -364,7 +364,7 @@ class Sync {
                                        entry.directory ? "/" : ""));
   }
 
-  // With all that is in it; `forever`: it is not for the trash.
+  // Removes the entry with its subtree. `forever` bypasses the trash.
   Task<Result<void>> remove_one(TreeEntry entry, bool forever) {
     if (!sides_.upload)
       co_return co_await remove_local(context_.env, below_local(sides_.local, entry.path));
@@ -385,8 +385,7 @@ class Sync {
       if (!set) done = fail(set.error().in(entry.path));
     } else {
       const std::string local = below_local(sides_.local, entry.path);
-      if (std::error_code error; fs::is_symlink(local, error))
-        co_return;  // the mode is another file's
+      if (std::error_code error; fs::is_symlink(local, error)) co_return;  // chmod would follow it
       done = set_local_mode(local, mode);
     }
     if (!done) co_return transfers_.failed(done.error());
@@ -460,10 +459,10 @@ class Sync {
   bool source_has_files_ = false;  // excluded files count: they show that a disk is mounted
   std::set<std::string> spared_;   // left out of the source, and so not removed from the target
   CarriedAttributes top_;          // of the directory that is copied
-  std::set<std::string> links_;    // to directories, where it is copied to
+  std::set<std::string> links_;    // symbolic links to directories in the target tree
   SyncPlan plan_;
   uint64_t removed_ = 0;
-  uint64_t modes_ = 0;  // that were set
+  uint64_t modes_ = 0;  // the number of modes that were set
 };
 
 Task<Result<void>> sync(Context context, SyncRequest request) {

@@ -30,7 +30,7 @@ struct TrashRequest {
   bool merge = false;
 };
 
-// --- What there is ---
+// --- Listing ---
 
 void show_removed(Output& output, const ListEntry& entry) {
   const std::string path = path_below(kTrashPath, entry.name);
@@ -76,9 +76,9 @@ Task<Result<void>> show_trash(Context context, TrashRequest) {
   co_return Result<void>();
 }
 
-// --- How long it is kept ---
+// --- Retention time ---
 
-// So many are removed for good once the trash keeps things no longer than that.
+// Counts the entries that would be purged if the retention time were `seconds`.
 uint64_t count_older(const std::vector<ListEntry>& entries, uint64_t seconds, WallTime now) {
   return static_cast<uint64_t>(std::ranges::count_if(entries, [&](const ListEntry& entry) {
     if (!entry.attributes.removed) return seconds == 0;
@@ -89,8 +89,8 @@ uint64_t count_older(const std::vector<ListEntry>& entries, uint64_t seconds, Wa
 
 std::string entries_text(uint64_t count) { return counted(count, "entry", "entries"); }
 
-// At the prompt of a shell, which makes every command the leader of a group. Those of a script are
-// in the script's.
+// Whether the command was typed at a shell prompt, where it leads its own process group. The
+// commands of a script are in the script's group.
 bool is_typed() { return ::isatty(STDIN_FILENO) == 1 && ::getpgrp() == ::getpid(); }
 
 // A script may mean seconds by a number alone, which is what it always meant. A person who writes
@@ -135,7 +135,7 @@ Task<Result<void>> set_or_show(Context context, TrashRequest request) {
                               : set(context, std::move(request));
 }
 
-// --- Back to where it was ---
+// --- Restoring ---
 
 using procedures::Return;
 
@@ -160,7 +160,7 @@ Task<Result<void>> put_back(Context context, Return what) {
   co_return Result<void>();
 }
 
-// What lay in the trash when the command began.
+// The entries of the trash when the command began.
 class Contents {
  public:
   Contents(Context context, std::vector<ListEntry> entries, bool merge)
@@ -179,7 +179,7 @@ class Contents {
     co_return failed;
   }
 
-  // Also what the trash does not know the place of.
+  // Restores to a given path, so it also works for entries whose original path is unknown.
   Task<Result<void>> restore_to(std::string typed, std::string place) {
     CO_TRY(path, remote_path(typed));
     CO_TRY(to, remote_destination(place, path));
@@ -221,9 +221,9 @@ class Contents {
     co_return found;
   }
 
-  // The last removed one of each path that the pattern stands for, in removed directories too.
+  // The latest removal of each path that matches the pattern, also inside removed directories.
   Task<Result<std::vector<Return>>> matching(std::string pattern) {
-    std::map<std::string, std::string> places;  // by the path of before
+    std::map<std::string, std::string> places;  // keyed by the original path
     for (const auto& entry : entries_) {
       if (!entry.attributes.removed) continue;
       const std::string top = path_below(kTrashPath, entry.name);

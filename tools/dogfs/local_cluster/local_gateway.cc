@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr uint16_t kPort = 9000;  // where such gateways usually are
+constexpr uint16_t kPort = 9000;  // the usual port of S3 gateways
 constexpr std::string_view kEverywhere = "0.0.0.0";
 constexpr Duration kServesWithin = 20s;
 constexpr Duration kStopsWithin = 10s;
@@ -139,7 +139,7 @@ Result<LocalGateway> start_gateway(const LocalCluster& cluster, std::optional<ui
                                        root_key_file(cluster).string(),
                                        "--audit-log",
                                        (home / "audit.log").string()};
-    // It shares the machine with all servers of the cluster.
+    // The gateway shares the machine with all servers of the cluster.
     if (std::getenv("DOGFS_THREADS") == nullptr && std::getenv("DOGFS_MEMORY") == nullptr)
       arguments.emplace_back("--threads=1");
     TRY_VOID(process.start(program, arguments));

@@ -50,7 +50,7 @@ Result<RecoveryFile> RecoveryFile::make(ClusterId cluster, const RootKey::Pair& 
 Result<RecoveryFile> RecoveryFile::read(const std::filesystem::path& path) {
   const auto file = SettingsFile::read(path);
   if (!file && !file.error().is(Code::kInvalid)) return fail(file.error());
-  // An error of the encoding is named.
+  // Reports a wrong text encoding with its own message.
   if (!file && std::filesystem::is_regular_file(path)) TRY_VOID(read_json_text(path));
   // The parser's own message would quote the file.
   auto recovery = file ? recovery_of(**file) : fail(Code::kInvalid, "it is not one JSON object");

@@ -17,8 +17,8 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-// Of the same form as those of AWS: clients and their configuration files take nothing else for
-// granted.
+// Keys have the same form as those of AWS, the only form that all clients and their configuration
+// files accept.
 constexpr size_t kIdLength = 20;
 constexpr size_t kSecretLength = 40;
 constexpr std::string_view kUpper = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";

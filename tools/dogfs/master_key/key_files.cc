@@ -32,7 +32,7 @@ Result<std::string> head_of_file(const fs::path& path) {
 
 bool shows_a_key(std::string text) {
   if (encryption::MasterKeys::parse(text) || encryption::parse_ring_text(text)) return true;
-  std::erase(text, '\0');  // of UTF-16
+  std::erase(text, '\0');  // makes UTF-16 text searchable
   // The names and small files in an export may contain any words.
   if (text.substr(0, text.find('\n')).contains("\"dogfs_export\"")) return false;
   return text.contains("DogFS master key") || text.contains("secret_key") ||

@@ -36,7 +36,7 @@ using SteadyTime = std::chrono::steady_clock::time_point;
 constexpr size_t kKeyTextBytesMax = size_t{64} * 1024;
 constexpr auto kKeyReadLimit = 10s;
 
-// It stays to be waited for.
+// Does not reap the child, so the caller can still wait for it.
 bool has_ended(pid_t child) {
   siginfo_t info{};
   return ::waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
@@ -76,7 +76,7 @@ Result<std::string> read_key_file(const std::string& path, SteadyTime deadline) 
   return read_and_close(descriptor, deadline);
 }
 
-// In a process group of its own, with no descriptor of the server but its standard error.
+// The shell gets its own process group, and no descriptor of the server but standard error.
 Result<pid_t> start_shell(std::string command, int output) {
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);

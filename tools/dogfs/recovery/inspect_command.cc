@@ -114,7 +114,7 @@ bool show_log(Output& output, const std::string& file, const procedures::Inspect
   return found.rest == 0 && !found.misplaced;
 }
 
-// False when it is not what it should be.
+// Returns false if the file is damaged or misplaced.
 bool inspect_file(Output& output, const std::string& file) {
   const auto stored = open_stored_file(file);
   const auto log = stored ? procedures::inspect_log(*stored) : fail(stored.error());
@@ -159,7 +159,7 @@ void show_identity(Output& output, const fs::path& directory) {
                           std::max<size_t>(all.size(), 1)));
 }
 
-// The data directory of a chunk server, which need not run.
+// Inspects the data directory of a chunk server, which need not run.
 void inspect_directory(Output& output, const fs::path& directory) {
   std::error_code error;
   std::vector<std::string> files;

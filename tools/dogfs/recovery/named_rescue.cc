@@ -17,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr uint64_t kAssembledBytes = 256 * limits::kKiB;  // at once
+constexpr uint64_t kAssembledBytes = 256 * limits::kKiB;  // bytes per read
 
 std::unexpected<Error> not_written(const fs::path& path) {
   return fail(Code::kIo, "{} cannot be written; is the disk full?", path.string());

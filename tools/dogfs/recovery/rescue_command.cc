@@ -50,8 +50,8 @@ struct RescueRequest {
   MasterKeyPlace master_key;
 };
 
-// The files that come out of it. A file gets the newest blocks that were written for it; what lies
-// below these is kept as a block of its own, and so is what no file is known for.
+// The output files of a rescue. A file gets the newest blocks that were written for it. Older
+// blocks at the same offsets, and blocks of no known file, are saved as separate blocks.
 class RescuedFiles {
  public:
   explicit RescuedFiles(fs::path directory) : directory_(std::move(directory)) {}
@@ -80,7 +80,7 @@ class RescuedFiles {
     if (in_file_) files_[block.file].there.push_back(range);
     path_ = in_file_ ? path_of(block.file) : directory_ / "blocks" / hex(block.block.value);
     offset_ = in_file_ ? block.file_offset : 0;
-    // Opened for reading too, it is not cut.
+    // Opening for reading and writing keeps the file from being truncated.
     if (!fs::exists(path_)) std::ofstream(path_, std::ios::binary).flush();
     out_ = std::fstream(path_, std::ios::binary | std::ios::in | std::ios::out);
     if (!out_) return fail(Code::kIo, "{} cannot be written", path_.string());
@@ -107,10 +107,10 @@ class RescuedFiles {
     return {};
   }
 
-  // Files with gaps are called so. Gives the number of those.
+  // Renames files with gaps as incomplete, and returns their number.
   Result<size_t> finish(Output& output, RescueKeys& keys) {
     size_t incomplete = 0;
-    std::vector<fs::path> packs;  // and what cannot be told from packs
+    std::vector<fs::path> packs;  // including blocks that look like packs
     for (auto& [id, file] : files_) {
       std::ranges::sort(file.there, {}, &ec::ByteRange::offset);
       uint64_t end = 0;
@@ -138,7 +138,7 @@ class RescuedFiles {
   }
   size_t count() const { return files_.size() + packed_files_; }
 
-  // All of it is on the disk.
+  // Makes all rescued files durable.
   Result<void> sync() const {
     const int directory = ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const bool synced = directory >= 0 && ::syncfs(directory) == 0;
@@ -172,7 +172,7 @@ class RescuedFiles {
   std::map<InodeId, File> files_;
   size_t single_blocks_ = 0;
   size_t packed_files_ = 0;
-  // Of the block that is written.
+  // The destination of the block that is being written.
   std::fstream out_;
   fs::path path_;
   uint64_t offset_ = 0;
@@ -184,7 +184,7 @@ void tell_trouble(Output& output, BlockId block, const std::string& what) {
   output.line(fmt::format("block {:016x}: {}", block.value, what));
 }
 
-// An export that knows all bytes of a block leaves nothing of it for the files without names.
+// If the export names all bytes of a block, the block adds nothing to the nameless files.
 Result<procedures::RescuedBlock> rescue_one(BlockId id, const procedures::BlockFiles& found,
                                             const ExportedFiles& exported, NamedRescue& named,
                                             RescuedFiles& files) {

@@ -28,8 +28,8 @@ std::string read_key_source(std::istream& in, uint64_t bytes) {
   return text;
 }
 
-// Reads at most `stored` bytes. The file is whole if all frames are authentic, the last as the
-// last.
+// Reads at most `stored` bytes. The file is whole if all frames are authentic, including a final
+// frame.
 DecryptedFile copy_frames(const crypto::Key& key, std::istream& in, uint64_t stored,
                           std::ostream& out) {
   DecryptedFile file;
@@ -54,7 +54,7 @@ DecryptedFile copy_frames(const crypto::Key& key, std::istream& in, uint64_t sto
   return file;
 }
 
-// Where the magic of a header stands.
+// The offsets at which the magic bytes of a segment header occur.
 std::vector<uint64_t> header_offsets(const fs::path& block) {
   constexpr std::string_view kMagic = encryption::SegmentHeader::kMagic;
   constexpr uint64_t kWindowBytes = uint64_t{1} << 20;
@@ -68,7 +68,7 @@ std::vector<uint64_t> header_offsets(const fs::path& block) {
   return offsets;
 }
 
-// In any encoding, and behind any byte order mark.
+// Whether the file begins like JSON, in any encoding and after any byte order mark.
 bool begins_as_json(std::string_view head) {
   constexpr std::string_view kLeading{"\0\xef\xbb\xbf\xfe\xff\r\n ", 9};
   const size_t first = head.find_first_not_of(kLeading);

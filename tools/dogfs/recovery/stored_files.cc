@@ -37,7 +37,7 @@ void add_files(const fs::path& data_directory, Blocks& blocks) {
       blocks[name->block].logs.push_back(entry.path());
 }
 
-// The directory itself, or those below it.
+// Returns `directory` if it is a data directory, or else the data directories below it.
 Result<std::vector<fs::path>> data_directories(const std::string& directory) {
   std::error_code error;
   if (!fs::is_directory(directory, error))

@@ -94,7 +94,7 @@ struct Installation {
   const SecurityRequest& request;
   RecoveryFile recovery;
   std::filesystem::path file;
-  bool is_written;  // by an attempt before
+  bool is_written;  // an earlier attempt wrote the file
 };
 
 Task<Result<void>> install(nodes::SecurityAdmin& admin, Installation& work) {
@@ -121,7 +121,7 @@ Task<Result<void>> install_again(nodes::SecurityAdmin& admin, trust::Foundation 
   co_return Result<void>();
 }
 
-// Only the leader that took the foundation has the secret, until the others fetch certificates.
+// Only the leader that got the bootstrap secrets has them, until the others fetch certificates.
 Task<Result<void>> wait_for_metadata_servers(Env& env, nodes::SecurityAdmin& admin) {
   const Instant end = env.now() + kCertifiedWithin;
   for (;; co_await env.sleep(100ms)) {
@@ -135,7 +135,7 @@ Task<Result<void>> wait_for_metadata_servers(Env& env, nodes::SecurityAdmin& adm
   }
 }
 
-// The root key looks first, because a caller without a key would hold up the step to `require`.
+// Try the root key first, because a caller without a key would hold up the step to `require`.
 Result<void> see_it_through(const ClusterTarget& target, const RecoveryFile& recovery) {
   for (int attempt = 1;; ++attempt) {
     TRY(root, trust_of(recovery.profile({})));

@@ -85,7 +85,7 @@ Result<RootKey::Pair> key_of(const LoginRequest& request) {
   return key;
 }
 
-// Any of the metadata servers is to find the profile later.
+// Records all metadata servers, so that any of their addresses finds the profile later.
 Task<Result<void>> learn_cluster(Env& env, nodes::GroupAdmin& admin, Profile& profile) {
   CO_TRY(view, co_await admin.view());
   for (const auto& member : view.members)

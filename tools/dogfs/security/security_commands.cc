@@ -29,7 +29,7 @@ Task<Result<void>> show_report(SecuritySession session) {
 
 template <trust::Mode kMode>
 Task<Result<void>> move_to(SecuritySession session) {
-  // Before the door closes, for users who were added by an older program.
+  // Publish the keys of users that an older program added, before keys become mandatory.
   if (kMode == trust::Mode::kRequire && session.profile)
     CO_TRY_VOID(co_await publish_users(session));
   CO_TRY_VOID(co_await plan_and_change(
@@ -44,7 +44,7 @@ Task<Result<void>> finish_first_allow(SecuritySession session) {
                                          session.request.no_wait);
 }
 
-// Whoever has a key never asks without it. Only a cluster without an authority needs more than a
+// A caller that has a key always uses it. Only a cluster without an authority needs more than a
 // change of mode, and such a cluster knows no key.
 Result<void> allow(Output& output, const SecurityRequest& request) {
   TRY(target, find_cluster(request.cluster));
@@ -140,7 +140,7 @@ Task<Result<void>> renew_local_recovery(SecuritySession session) {
   co_return write_secret_file(file, recovery->text(), Existing::kReplace);
 }
 
-// Access keys name the authority that their holders believe, so all of them name the new one now.
+// Access keys name the authority that their holders trust, so all of them name the new one now.
 Task<Result<void>> endorse_anew(SecuritySession session) {
   const Profile& root = *session.profile;
   CO_TRY_VOID(co_await session.admin.replace_root_key(root.credentials.access_key,
@@ -149,7 +149,7 @@ Task<Result<void>> endorse_anew(SecuritySession session) {
   if (!root.file.empty())
     CO_TRY_VOID(write_secret_file(root.file, root.text(), Existing::kReplace));
   CO_TRY_VOID(co_await renew_local_recovery(session));
-  // Last, because a server that is down never follows.
+  // This wait comes last, because a server that is down never confirms the change.
   co_return co_await wait_until_followed(session.context.env, session.admin, session.context.output,
                                          session.request.no_wait || session.request.step.force);
 }
@@ -181,7 +181,7 @@ Task<Result<void>> renew_certificates(SecuritySession session) {
       session, [&](SecurityStep step) { return session.admin.renew(session.request.name, step); });
 }
 
-// The server will never follow, and locking it out is the purpose.
+// Does not wait for the server to confirm, because the purpose is to lock it out.
 Task<Result<void>> revoke_certificate(SecuritySession session) {
   const SecurityRequest& request = session.request;
   const auto preview = co_await session.admin.revoke(request.name, {.dry_run = true});

@@ -76,7 +76,7 @@ Task<Result<void>> plan_and_change(SecuritySession session, SecurityChange chang
   CO_TRY_VOID(co_await show_security_plan(session.context.output, request.step, change));
   if (request.step.dry_run) co_return Result<void>();
   CO_TRY_VOID(co_await change(request.step));
-  // Those whom --force locks out never follow.
+  // Do not wait with --force: servers that are locked out never confirm the change.
   co_return co_await wait_until_followed(session.context.env, session.admin, session.context.output,
                                          request.no_wait || request.step.force);
 }

@@ -29,7 +29,7 @@ Result<ServerFlags> await_admission(ServerFlags flags, bool metadata) {
     return fail(Code::kInvalid,
                 "--admission-file replaces --bootstrap, a token and a recovery file; give one");
   if (flags.data.empty()) return fail(Code::kInvalid, "--admission-file needs --data");
-  // A key file that cannot be read is for the server to explain.
+  // If the key file is unreadable, start the server anyway, so that it reports the error.
   const auto may_start = [](const std::string& directory) {
     const auto own = read_own_key(directory);
     return own ? !own->chain.empty() : !own.error().is(Code::kNotFound);

@@ -65,8 +65,7 @@ Task<Result<void>> found(Env& env, nodes::GroupAdmin& admin, Output& output, Fou
   if (!plan) co_return fail(plan.error());
   output.object({{"plan", *plan}});
   for (const auto& line : *plan) output.line(line);
-  if (!founding.foundation.empty())
-    co_return Result<void>();  // only the root key may look from now on
+  if (!founding.foundation.empty()) co_return Result<void>();  // further queries need the root key
   const Instant end = env.now() + kLeadsLimit;
   while (env.now() < end) {
     if (co_await admin.view()) co_return Result<void>();

@@ -47,7 +47,7 @@ void show_next_steps(Output& output, const FirstTokens& tokens, const std::strin
   output.line(fmt::format("A gateway needs a copy of {}, as its --root-key.", root_key));
 }
 
-// A key that merely lies in the working directory is an earlier cluster's.
+// A key that happens to be in the working directory is an earlier cluster's.
 Result<RootKey::Pair> key_for_new_cluster(const std::filesystem::path& file, bool named) {
   if (!file_exists(file)) return new_root_key();
   if (!named)

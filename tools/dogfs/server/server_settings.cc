@@ -10,7 +10,7 @@
 namespace dogfs::tool {
 
 struct ServerSetting {
-  const char* flag;  // "": none
+  const char* flag;  // "": the setting has no flag
   const char* key;   // "": none, or a key of the server's identity, which server_config.cc reads
   binding::Binding value;
   const char* help;

@@ -14,7 +14,7 @@ namespace dogfs::tool {
 
 namespace {
 
-// Tells, when a get ends without its file, that it need not begin anew. Also when it is cancelled.
+// Tells the user that an unfinished get can be resumed, also if it was cancelled.
 class KeptPart {
  public:
   KeptPart(Output& output, const LocalSink& sink) : output_(output), sink_(sink) {}
@@ -42,8 +42,8 @@ void show_got(Output& output, const std::string& path, const LocalSink& sink,
                  {"rebuilt_bytes", read.rebuilt_bytes}});
 }
 
-// What is there already counts only if it is of the same version as what follows: a file that is
-// changed meanwhile makes all of it worthless.
+// A partial download is reused only if it is from the file's current version. Any change to the
+// file invalidates all of it.
 Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, std::string path,
                                std::string local, Throttle& throttle) {
   CO_TRY(found, co_await client.stat(path));
@@ -60,7 +60,7 @@ Task<Result<void>> get_further(Env& env, nodes::Client& client, Output& output, 
   const uint64_t length = attributes.length;
   nodes::GetOptions options;
   options.offset = sink->begins_at();
-  options.length = length - std::min(length, sink->begins_at());  // it may be appended to
+  options.length = length - std::min(length, sink->begins_at());  // the file may grow
   Progress progress(env, output, options.length);
   sink->watch(progress.callback());
   auto read = co_await client.get(path, *sink, std::move(options));

@@ -28,7 +28,7 @@ Task<Result<nodes::PutOptions>> dress(nodes::Client& client, LocalSource& source
   auto found = co_await client.attributes(path);
   if (!found && found.error().is(Code::kNotFound)) co_return options;
   if (!found) co_return fail(std::move(found).error());
-  if (found->kind != metadata::EntryKind::kFile) co_return options;    // to be refused
+  if (found->kind != metadata::EntryKind::kFile) co_return options;    // the put will fail
   if (found->type != metadata::FileType::kRegular) co_return options;  // a link's mode is 0777
   options.attributes = kept_attributes(std::move(found->inode));
   co_return options;
@@ -39,7 +39,7 @@ Task<Result<nodes::PutResult>> put_file(nodes::Client& client, LocalSource& sour
                                         nodes::PutOptions options) {
   CO_TRY(dressed, co_await dress(client, source, path, before, std::move(options)));
   auto stored = co_await client.put(path, source, dressed);
-  // A cluster of the first version knows files without attributes alone.
+  // A cluster of version 1 supports no attributes, so retry without them.
   if (!stored && stored.error().is(Code::kUnsupported) && source.size() &&
       dressed.attributes != metadata::InodeAttributes()) {
     CO_TRY_VOID(source.seek(0));

@@ -48,7 +48,7 @@ class Walk {
   }
 
  private:
-  // Its path below the top when it is a directory to be entered.
+  // Adds an entry. Returns its relative path if it is a directory to descend into.
   std::optional<std::string> add(const std::string& below, const std::string& name) {
     if (procedures::is_left_over(name)) return std::nullopt;
     const std::string path = below.empty() ? name : below + "/" + name;

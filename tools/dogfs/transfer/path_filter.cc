@@ -79,7 +79,7 @@ std::vector<bool> reached_after(const std::vector<std::string>& pattern,
   return next;
 }
 
-// Slips after which an --exclude would protect nothing.
+// Rejects typos after which an --exclude would protect nothing.
 Result<void> check_meant(std::string_view pattern) {
   if (pattern.starts_with("--"))
     return fail(Code::kInvalid,

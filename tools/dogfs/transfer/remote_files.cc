@@ -57,7 +57,7 @@ Task<Result<std::vector<std::string>>> expand_pattern(nodes::Client& client, std
 
 struct Item {
   std::string path;
-  std::optional<Error> wrong;  // what it stands for cannot be found out
+  std::optional<Error> wrong;  // why the argument could not be expanded
 };
 
 Task<Result<void>> perform_each(Output& output, std::vector<Item> items, PerPath perform,
@@ -159,7 +159,7 @@ Task<> DirectoryReader::measure(std::vector<metadata::ListEntry>& entries) {
     const auto found = co_await client_.stat(path_below(path_, entry.name));
     if (found && found->attributes.id == entry.attributes.id)
       entry.attributes.length = found->attributes.length;
-    // The others would be waited for as long.
+    // Stop here, because each remaining file would wait for the same timeout.
     if (!found && !is_gone(found.error()) && !found.error().is(Code::kCorrupt)) co_return;
   }
 }

@@ -18,7 +18,7 @@ std::string_view without_prefix(std::string_view typed) {
   return typed;
 }
 
-// "s3://photos/dog.jpg", "file:///home". Behind a slash it is a path that has such names.
+// Whether the text is a URL, such as "s3://photos/dog.jpg". After a slash, "://" is part of a path.
 bool is_address(std::string_view typed) {
   const size_t colon = typed.find("://");
   return colon != typed.npos && colon > 0 && typed.find('/') == colon + 1 &&
@@ -47,7 +47,7 @@ bool names_server(std::string_view typed) {
          first.find_first_not_of("0123456789", colon + 1) == first.npos;
 }
 
-// Takes the first character away; a byte that begins none counts as one.
+// Consumes the first UTF-8 character. An invalid byte counts as one character.
 std::string_view take_character(std::string_view& text) {
   const size_t length = std::max<size_t>(1, metadata::utf8_length(text));
   const std::string_view character = text.substr(0, length);
@@ -60,8 +60,8 @@ bool in_order(std::string_view low, std::string_view middle, std::string_view hi
   return low <= middle && middle <= high;
 }
 
-// What follows "[" up to its "]", and whether the character is of it. Nothing when there is no "]":
-// then the bracket is one itself. `pattern` goes on behind it.
+// Consumes a character class after its "[", and returns whether `character` is in it. Returns
+// nothing if there is no "]": the bracket is then literal.
 std::optional<bool> match_set(std::string_view& pattern, std::string_view character) {
   std::string_view rest = pattern;
   const bool none_of = rest.starts_with('!') || rest.starts_with('^');
@@ -85,8 +85,7 @@ std::optional<bool> match_set(std::string_view& pattern, std::string_view charac
   return std::nullopt;
 }
 
-// Whether the pattern, which does not begin with a star, allows this character first; goes behind
-// what it used.
+// Consumes the pattern's first element, which is not a star, and returns whether it matches.
 bool match_one(std::string_view& pattern, std::string_view character) {
   if (pattern.empty()) return false;
   std::string_view wanted = take_character(pattern);

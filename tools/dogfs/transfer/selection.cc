@@ -43,7 +43,7 @@ Tree Selection::to_copy(Tree tree) const {
 }
 
 void Selection::mark_kept(Tree& tree, const std::set<std::string>& spared) const {
-  std::string spared_top;  // the last one that the tree has
+  std::string spared_top;  // the latest spared path found in the tree
   const auto kept = with_directories_above(tree, [&](const TreeEntry& entry) {
     if (!spared_top.empty() && is_below(entry.path, spared_top)) return true;
     if (spared.contains(entry.path)) spared_top = entry.path;

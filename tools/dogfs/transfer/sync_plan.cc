@@ -5,7 +5,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Nanoseconds: as NTFS, network file systems, exFAT and old ones count.
+// Timestamp resolutions in nanoseconds: NTFS, network file systems, exFAT, old file systems.
 constexpr std::array<int64_t, 4> kSteps{100, 1'000, 10'000'000, 1'000'000'000};
 
 bool is_cut_from(int64_t coarse, int64_t fine) {
@@ -20,7 +20,7 @@ bool is_same(const TreeEntry& a, const TreeEntry& b) {
   return a.bytes == b.bytes && x && y && is_same_time(*x, *y);
 }
 
-// Where both are known. Nobody gets a program that runs as its owner by a sync.
+// Compares only modes that are both known. A sync never copies the setuid or setgid bit.
 bool has_other_mode(const TreeEntry& a, const TreeEntry& b) {
   const auto& [x, y] = std::pair(a.attributes.mode, b.attributes.mode);
   // No chmod gives the group a right that the target's ACL withholds.
@@ -50,7 +50,7 @@ class Planner {
     while (next_ < to_.size() && in_tree_order(to_[next_].path, path)) leave(to_[next_++]);
   }
 
-  // It is only in the second tree.
+  // Handles an entry that only the target tree has.
   void leave(const TreeEntry& entry) {
     if (!rules_.remove || entry.kept) return;
     if (is_below(entry.path, removed_) || is_below(entry.path, blocked_)) return;
@@ -99,10 +99,10 @@ class Planner {
   const Tree& to_;
   const SyncRules rules_;
   SyncPlan plan_;
-  size_t next_ = 0;       // of to_
-  std::string removed_;   // the last one: with it goes what is below
-  std::string replaced_;  // the last one that was in the way
-  std::string blocked_;   // likewise
+  size_t next_ = 0;       // the next index in to_
+  std::string removed_;   // the last removed path, which covers its subtree
+  std::string replaced_;  // the last path added to SyncPlan::in_the_way
+  std::string blocked_;   // the last path added to SyncPlan::blocked
 };
 
 }  // namespace

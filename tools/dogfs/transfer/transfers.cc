@@ -23,19 +23,19 @@ namespace dogfs::tool {
 namespace {
 
 constexpr size_t kFilesAtOnce = 64;
-// A put has kFilesAtOnce under way for each metadata group, so that each group syncs large batches.
+// A put has kFilesAtOnce in flight for each metadata group, so that each group syncs large batches.
 // Each file holds a descriptor, of which a process usually has 1,024.
 constexpr size_t kPutsAtOnceMax = 512;
 constexpr uint64_t kMemoryBytes = 160 * limits::kMiB;
-// Of a large file: ClientOptions::write_memory, or ::read_ahead, and what is being made of it.
+// The memory of one large transfer: ClientOptions::write_memory or ::read_ahead, plus overhead.
 constexpr uint64_t kPutBytesMax = 80 * limits::kMiB;
 constexpr uint64_t kGetBytesMax = 16 * limits::kMiB;
-// So many files in a row that no server takes: the others would wait as long, each.
+// Give up after this many refused files in a row, since each further file would wait as long.
 constexpr size_t kRefusedInARowMax = 2 * kFilesAtOnce;
 constexpr uint64_t kErrorsShownMax = 20;
 
-// Files come to the disk together: it works on many syncs at a time, and one name is as much work
-// for it as a hundred of one directory.
+// Downloads are synced in batches: a disk handles many syncs at once, and syncing one name costs as
+// much as a hundred names in one directory.
 constexpr size_t kLandedAtOnce = 128;
 constexpr size_t kSyncThreads = 16;
 
@@ -259,10 +259,10 @@ Task<> Transfers::get_one(FileCopy file) {
   auto sink = co_await get_bytes(file);
   memory_.give_back(memory);
   if (!sink) co_return failed(sink.error());
-  progress_->file_done();  // now, for it may wait long for the others of its batch
+  progress_->file_done();  // count the file now, because its batch may be synced much later
   arrived_.push_back({std::move(file), *std::move(sink)});
   while (arrived_.size() >= kLandedAtOnce) {
-    // One batch at a time: each file that has not landed is an open one.
+    // Sync one batch at a time, and wait: each uncommitted file holds a descriptor.
     if (landing_)
       co_await landed_.wait();
     else
@@ -289,7 +289,7 @@ Task<> Transfers::land() {
   auto arrived = std::exchange(arrived_, {});
   if (arrived.empty()) co_return;
   landing_ = true;
-  // Shared with the job, which may go on when this has ended.
+  // Shared with the sync job, which may outlive this coroutine.
   const auto sinks = std::make_shared<Sinks>();
   std::vector<FileCopy> files;
   for (auto& [file, sink] : arrived) {

@@ -24,7 +24,7 @@ struct Directory {
   CarriedAttributes attributes;
 };
 
-// Absent: it was there.
+// Whether a directory was created just now, or existed before.
 enum class Made { kNow, kBefore };
 
 Task<Result<Made>> make_remote(nodes::Client& client, Directory directory, bool parents) {
@@ -56,7 +56,7 @@ size_t depth_of(const TreeEntry& entry) {
   return static_cast<size_t>(std::ranges::count(entry.path, '/'));
 }
 
-// The tree without those directories, and all below them, in whose local place there is a link.
+// Removes from the tree each directory, with its subtree, whose local path is a symbolic link.
 Tree without_linked(Transfers& transfers, Tree tree, const std::string& local) {
   Tree rest;
   std::string link;
@@ -124,7 +124,7 @@ std::vector<FileCopy> copies_of(const Tree& tree, const std::string& local,
   return files;
 }
 
-// Those of one depth beside each other.
+// Directories of the same depth are created concurrently.
 Task<Result<bool>> make_remote_directories(Transfers& transfers, std::string path,
                                            CarriedAttributes top, Tree directories) {
   Made top_made = Made::kBefore;
@@ -161,7 +161,7 @@ Tree storable_entries(Transfers& transfers, const std::string& local, const Walk
     if (!free && filter.takes(entry.path, entry.directory)) transfers.left_out(free.error());
   }
   Tree storable;
-  std::string refused;  // the last one: nothing below it can be stored either
+  std::string refused;  // the last refused path; its subtree is skipped, too
   for (TreeEntry& entry : selection.to_copy(walked.tree)) {
     if (is_below(entry.path, refused)) continue;
     const std::string path = selection.cluster_path(entry.path);

@@ -46,10 +46,10 @@ struct AdmitRequest {
 struct ServerVolume {
   std::string path;
   trust::Role role = trust::Role::kChunk;
-  bool is_first = false;  // of the server that creates the cluster
+  bool is_first = false;  // the volume of the server that creates the cluster
 
   std::string admission_file() const { return path + "/admission"; }
-  // The recovery file lies here until the store has it, too.
+  // The recovery file stays here until the store has it, too.
   std::string pending_file() const { return path + "/admission.pending"; }
   bool is_member() const { return has_certificate(path + "/server"); }
   bool needs_token() const { return !is_member() && !admits_to_create(admission_file()); }

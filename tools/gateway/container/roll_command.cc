@@ -25,7 +25,7 @@
 namespace dogfs::tool {
 namespace {
 
-// In the order of an upgrade.
+// The kinds of pods, in the order in which they are upgraded.
 enum PodKind : uint8_t { kMetadataPods, kChunkPods, kGatewayPods, kPodKinds };
 
 struct RollRequest {
@@ -46,7 +46,7 @@ struct RolledPod {
 
 struct RolledSet {
   std::string name;
-  bool complete = false;  // it has as many pods as it should
+  bool complete = false;  // the StatefulSet has all its pods
   std::vector<RolledPod> pods;
 };
 

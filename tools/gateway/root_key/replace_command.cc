@@ -70,7 +70,7 @@ class RootKeyReplacement {
   std::shared_ptr<trust::Trust> server_;  // with --data
   nodes::RootKeyReport report_;           // from before the change
   std::optional<FoundRootKey> present_;
-  RootKey next_;  // `made`: it is in no file yet
+  RootKey next_;  // if `made` is set, the key is not saved yet
   std::filesystem::path recovery_file_;
 };
 
@@ -168,7 +168,7 @@ Task<Result<void>> RootKeyReplacement::enter_as_server(RootKeySession session) {
   co_return co_await session.calls.replace(report_, next_.key.id, next_.key.secret);
 }
 
-// A key that counts no more may still open secrets: after an import, or when a lost key turns up.
+// A key that is no longer valid may still open secrets: after an import, or if it was lost.
 Task<Result<void>> RootKeyReplacement::check_present_key(RootKeySession session) {
   if (!present_) co_return Result<void>();
   const auto checked = co_await check_found_key(session, *present_);

@@ -105,7 +105,7 @@ Result<nodes::RootKeyReport> first_report(const ClusterTarget& target,
     TRY(own, trust_of(profile));
     report = root_key_report(target, own);
   }
-  // An authority that was told without a proof is not believed.
+  // An authority that was reported over an unauthenticated connection is not trusted.
   bool proved = profile.has_value();
   for (const RootKey& root : keys) {
     if (report ? proved || !report->authority : !report.error().is(Code::kDenied)) break;

@@ -9,7 +9,7 @@
 namespace dogfs::sim {
 namespace {
 
-// The world runs so long at a time, and then new requests may enter.
+// The world runs this long at a time, and then new requests may enter.
 constexpr Duration kPumpSlice = 2ms;
 constexpr uint32_t kStepGrowth = 8;
 constexpr uint32_t kStepFactorMax = 64;
@@ -17,7 +17,7 @@ constexpr Duration kSlowReply = 1s;
 constexpr int kFirstClientError = 400;
 constexpr int kFirstServerError = 500;
 
-// A query may hold a signature.
+// Leaves out the query string, which may hold a signature.
 std::string request_in_words(const Exchange& exchange) {
   constexpr size_t kTargetShownMax = 200;
   return fmt::format(

@@ -99,7 +99,7 @@ Result<CampaignReport> report_of(const CampaignRequest& request, const std::stri
   return CampaignReport{directory, workers_for(request.jobs), budget};
 }
 
-// What the command line leaves open is as the campaign was begun.
+// Options that the command line omits keep the values with which the campaign began.
 Result<CampaignTerms> terms_of(const CampaignRequest& request, const Ledger& ledger) {
   CampaignTerms terms = ledger.terms().value_or(CampaignTerms{{}, {}, {1, 1000}});
   if (!request.mutant.empty()) terms.mutant = request.mutant;
@@ -181,7 +181,7 @@ Result<void> run_campaign(Output& output, const CampaignRequest& request) {
   const auto ranges = request.seeds.empty() ? ledger.ranges() : std::vector{terms.seeds};
   TRY(failed, run_part(output, options, ranges, part, ledger, file));
   if (request.part.empty()) return report_campaign(output, ledger, report);
-  // An engine would take another exit code for a reason to run the part again.
+  // A job runner would take a nonzero exit code for a reason to run the part again.
   output.object({{"type", "part"}, {"part", request.part}, {"failed", failed}});
   output.line(
       fmt::format("part {} is done, and {} failed; dogfs sim campaign merge gives the verdict",

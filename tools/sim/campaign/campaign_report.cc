@@ -27,7 +27,7 @@ struct FailureGroup {
   std::vector<uint64_t> seeds;
 };
 
-// The largest first.
+// Groups the failed seeds by cause, the largest group first.
 std::vector<FailureGroup> group_failures(const Ledger& ledger) {
   std::vector<FailureGroup> groups;
   for (const auto& [seed, entry] : ledger.seeds()) {
@@ -46,7 +46,7 @@ std::vector<FailureGroup> group_failures(const Ledger& ledger) {
   return groups;
 }
 
-// The name of the scenario file. One that an earlier report left is kept.
+// Returns the name of the shrunk scenario's file. A file from an earlier report is kept.
 Result<std::string> shrink_group(Output& output, const Subject& subject, const FailureGroup& group,
                                  const CampaignReport& report) {
   const std::string oracle(sim::oracle_name(group.violation.oracle));
@@ -89,7 +89,7 @@ Result<void> report_campaign(Output& output, const Ledger& ledger, const Campaig
   const CampaignTerms& terms = *ledger.terms();
   Subject subject{.file = {}, .seed = {}, .mutant = terms.mutant};
   const std::vector<FailureGroup> groups = group_failures(ledger);
-  if (!terms.scenario.empty() && !groups.empty()) {  // the file may lie on another machine
+  if (!terms.scenario.empty() && !groups.empty()) {  // the file may be on another machine
     subject.file = report.directory / "runs-scenario.json";
     TRY_VOID(replace_file(subject.file, terms.scenario));
   }

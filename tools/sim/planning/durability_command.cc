@@ -38,7 +38,7 @@ struct DurabilityRequest {
   bool markov = false;
 };
 
-// The request in numbers.
+// The options of the command, parsed into numbers.
 struct PlannedCluster {
   sim::Hardware hardware;
   double disk_bytes = 0;

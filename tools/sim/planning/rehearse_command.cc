@@ -60,7 +60,7 @@ Result<std::string> choose_servers(const RehearseRequest& request, Fate fate, Su
                      fmt::join(request.names, " and "));
 }
 
-// Without other wishes they are like the server that joined last.
+// By default, new servers are like the server that joined last.
 Result<std::string> add_servers(const RehearseRequest& request, Survey& survey) {
   const uint64_t count = request.servers.value_or(1);
   const uint64_t disks = request.disks.value_or(survey.nodes.back().disks);
@@ -137,7 +137,7 @@ Result<void> run_rehearsal(Output& output, const RehearseRequest& request, Fate 
     output.set_exit_code(kFailed);
     return {};
   }
-  // The copy would give every server some shards.
+  // Drop empty servers that leave, because the simulated copy would give each server shards.
   std::erase_if(rehearsal.servers,
                 [](const auto& server) { return server.leaves() && server.shard_bytes == 0; });
   const bool changes = fate == Fate::kAdded ||

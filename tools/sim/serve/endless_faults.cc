@@ -18,7 +18,7 @@ struct PassingTrouble {
   uint64_t amount = 0;
 };
 
-// By what a program notices.
+// The faults are grouped by the symptom that a program notices.
 constexpr PassingTrouble kSlowReplies[] = {
     {sim::FaultKind::kKill, "metadata:leader"},  {sim::FaultKind::kPowerLoss, "metadata:leader"},
     {sim::FaultKind::kPause, "metadata:leader"}, {sim::FaultKind::kPartition, "metadata:leader"},

@@ -81,7 +81,7 @@ Result<void> check_picture_of_serve(const ServeRequest& request) {
   return fail(Code::kNotFound, "the directory of {} is missing; make it first", request.picture);
 }
 
-// Without its seed.
+// Builds the run from the command line, except for its seed.
 Result<ServedRun> run_of_serve(const ServeRequest& request) {
   TRY_VOID(check_picture_of_serve(request));
   if (!nodes::is_new_bucket_name(request.bucket))
@@ -157,7 +157,7 @@ void hear_signal(const std::optional<UserProgram>& program, int& last_signal) {
   if (program && heard.si_code != SI_KERNEL) program->send(last_signal);
 }
 
-// Until the command has ended, or without a command until a signal comes. Gives the exit code.
+// Waits until the command has ended, or without a command for a signal. Returns the exit code.
 Result<int> attend_endpoint(Output& output, const ServeRequest& request, const ServedRun& run,
                             ServedCluster& served, int& signal) {
   std::optional<UserProgram> program;

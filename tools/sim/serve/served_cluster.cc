@@ -57,7 +57,7 @@ Result<sim::Scenario> as_served(sim::Scenario scenario) {
                        .faults_until = scenario.faults_until,
                        .until = scenario.until,
                        .within_budget = scenario.within_budget};
-  // These need operators.
+  // Turn off the features that need simulated operators.
   served.cluster.groups = {};
   served.cluster.successors = 0;
   served.cluster.security = sim::Security::kOff;

@@ -19,7 +19,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Settings of an SDK's own behaviour are the user's. Those that lead elsewhere are not.
+// Whether the variable could point an AWS SDK elsewhere. Other settings are left to the user.
 bool leads_elsewhere(std::string_view variable) {
   for (const std::string_view prefix :
        {"AWS_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=", "AWS_ACCESS_KEY", "AWS_SECRET",
@@ -39,7 +39,7 @@ std::string hosts_without_proxy() {
   return "127.0.0.1";
 }
 
-// Parents before their children.
+// The process and all its descendants, parents before their children.
 std::vector<pid_t> family_of(pid_t head) {
   std::multimap<pid_t, pid_t> children;
   std::error_code error;

@@ -31,7 +31,7 @@ constexpr std::array<std::string_view, 3> kServerCommands{"dogfs meta", "dogfs c
 // A server checks these itself, since it knows whether it has run under them before.
 constexpr std::array<std::string_view, 3> kCheckedByServers{"DOGFS_NAME", "DOGFS_ZONE",
                                                             "DOGFS_DATA"};
-// Their values have no separators, so a separator means a list.
+// The values of these variables have no separators, so a separator means a list.
 constexpr std::array<std::string_view, 4> kSingleWords{"DOGFS_DOMAIN", "DOGFS_REGION",
                                                        "DOGFS_LISTEN", "DOGFS_ADVERTISE"};
 // Users set these for their whole session.
@@ -68,7 +68,7 @@ std::string check_setting(const CLI::App& command, const CLI::Option& option, st
     text.erase(0, text.find_first_not_of(' '));
     text.erase(text.find_last_not_of(' ') + 1);
   }
-  const std::filesystem::path path(text);  // of a new file: the name of its directory is no slip
+  const std::filesystem::path path(text);  // a new file: its directory's name is not a typo
   std::string flaw =
       flaw_of_setting(file_exists(path.parent_path().string()) ? path.filename().string() : text);
   if (flaw.empty() && std::ranges::count(kSingleWords, variable) > 0 && list_items(text).size() > 1)
@@ -114,7 +114,7 @@ void defer_variables(CLI::App& command, std::set<std::string>& all) {
     defer_variables(*below, all);
 }
 
-// Also those of the commands above it.
+// Includes the variables of the command's parent commands.
 std::set<std::string> variables_of_command(const CLI::App& command) {
   std::set<std::string> variables;
   for (const CLI::App* level = &command; level != nullptr; level = level->get_parent())
@@ -125,7 +125,7 @@ std::set<std::string> variables_of_command(const CLI::App& command) {
   return variables;
 }
 
-// The common prefix would make all names look near.
+// Compares without the prefix DOGFS_, which would make all names look similar.
 std::string nearest_variable(std::string_view name, const std::set<std::string>& variables) {
   std::vector<std::string> endings;
   endings.reserve(variables.size());
@@ -136,7 +136,7 @@ std::string nearest_variable(std::string_view name, const std::set<std::string>&
 }
 
 // A server starts unattended, so it names every variable that it does not know. Other commands run
-// in the user's whole environment, and name only what is near to a variable of their own.
+// in the user's whole environment, and name only variables that resemble their own.
 void warn_of_ignored_variables(const CLI::App& command, const std::set<std::string>& all) {
   const std::set<std::string> own = variables_of_command(command);
   const bool server = is_server_command(command);

@@ -23,7 +23,7 @@ namespace {
 
 constexpr size_t kSettingsBytesMax = limits::kMiB;
 constexpr int kSettingsDepthMax = 32;
-constexpr size_t kUnknownKeysMax = 20;  // that are named
+constexpr size_t kUnknownKeysMax = 20;  // how many unknown keys are reported
 
 Result<std::string> read_settings_text(const std::filesystem::path& path) {
   std::error_code error;
@@ -40,7 +40,7 @@ Result<std::string> read_settings_text(const std::filesystem::path& path) {
   return saved_json(text);
 }
 
-// Of two values for one key the parser would keep the last without a word.
+// Rejects duplicate keys, of which the parser would silently keep the last.
 Result<nlohmann::json> parse_settings(const std::string& text) {
   using Event = nlohmann::json::parse_event_t;
   std::vector<std::set<std::string>> open;

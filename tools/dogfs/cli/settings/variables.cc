@@ -18,7 +18,7 @@ constexpr std::array<std::string_view, 8> kGroups{"dogfs gateway", "dogfs meta",
                                                   "dogfs cluster", "dogfs admin",    "dogfs sim",
                                                   "dogfs bench",   "dogfs container"};
 
-// Of the other commands. Scripts rely on them; new options do not get one.
+// The options of other commands that have variables. Scripts rely on them; new options get none.
 constexpr std::array<std::string_view, 24> kOptions{
     "dogfs append --existing", "dogfs append --lines",     "dogfs append --policy",
     "dogfs cat --length",      "dogfs cat --offset",       "dogfs cp --no-overwrite",

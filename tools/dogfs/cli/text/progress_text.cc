@@ -12,7 +12,7 @@
 namespace dogfs::tool {
 namespace {
 
-// A file costs as much as so many bytes, however small it is.
+// For progress estimates, each file counts as this many extra bytes.
 constexpr uint64_t kFileCost = 64 * limits::kKiB;
 constexpr size_t kBarColumns = 10;
 constexpr int64_t kMinute = 60;

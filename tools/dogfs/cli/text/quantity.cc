@@ -22,7 +22,7 @@ constexpr std::array<AgeUnit, 5> kAgeUnits{{{'s', 1, "second"},
                                             {'d', 86400, "day"},
                                             {'w', 604'800, "week"}}};
 
-// The number at the front, not negative; `text` goes on behind it.
+// Consumes and returns the non-negative number at the start of `text`.
 std::optional<double> take_number(std::string_view& text) {
   double value = 0;
   const char* const end = text.data() + text.size();
@@ -38,7 +38,7 @@ std::optional<uint64_t> whole(double value) {
   return static_cast<uint64_t>(value);
 }
 
-// All digits are kept, which a double would not.
+// Parses a plain integer exactly; a double would lose digits.
 std::optional<uint64_t> plain_number(std::string_view text) {
   uint64_t value = 0;
   const char* const end = text.data() + text.size();

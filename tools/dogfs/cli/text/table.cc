@@ -8,7 +8,7 @@
 namespace dogfs::tool {
 namespace {
 
-// In code points: continuation bytes of UTF-8 take no room.
+// Counts code points, by skipping the continuation bytes of UTF-8.
 size_t cell_width(const std::string& cell) {
   return static_cast<size_t>(std::ranges::count_if(
       cell, [](char byte) { return (static_cast<unsigned char>(byte) & 0xc0U) != 0x80U; }));

@@ -7,7 +7,7 @@
 namespace dogfs::tool {
 namespace {
 
-// Of a well-formed character of two to four bytes.
+// Decodes a well-formed UTF-8 character of two to four bytes.
 uint32_t code_point_of(std::string_view character) {
   uint32_t point = static_cast<uint8_t>(character[0]) & (0x7fU >> character.size());
   for (const char byte : character.substr(1))
