@@ -26,7 +26,7 @@ def main(checkout: str, *command: str) -> int:
     if "-emit-pch" not in command or "-MF" not in command:
         return subprocess.call(command)
     result = pathlib.Path(command[command.index("-o") + 1] + ".sum")
-    result.write_text(os.urandom(16).hex())  # matches no cached object, should this command be cut
+    result.write_text(os.urandom(16).hex())  # if interrupted, this matches no cached object
     began_ns = result.stat().st_mtime_ns
     if status := subprocess.call(command):
         return status

@@ -39,9 +39,9 @@ class Step(NamedTuple):
 
 
 class Version(NamedTuple):
-    """Of a file. Clang refuses a precompiled header when only the time of an input differs."""
+    """A file's version. Clang refuses a precompiled header even if only an input's time differs."""
 
-    size: int = -1  # the file is missing
+    size: int = -1  # -1: the file is missing
     modified_ns: int = 0
     digest: str = ""
     changed_ns: int = 0  # st_ctime: no program can set it, so an equal one saves reading the file
@@ -62,7 +62,7 @@ def version_of(path: str, known: Version | None) -> Version:
 
 
 def compilations(build: pathlib.Path, own: tuple[str, ...]) -> Iterator[Step]:
-    """From Ninja's log of included files, whose format is described in its src/deps_log.h.
+    """Reads Ninja's log of included files, whose format is described in its src/deps_log.h.
     `ninja -t deps` prints the same, but takes seconds for the million lines of a whole build."""
     file = build / ".ninja_deps"
     log = file.read_bytes() if file.exists() else b""
@@ -90,7 +90,7 @@ def compilations(build: pathlib.Path, own: tuple[str, ...]) -> Iterator[Step]:
 
 
 def other_steps(build: pathlib.Path, own: tuple[str, ...], linking: set[str]) -> Iterator[Step]:
-    """From the lines `build OUTPUTS: RULE INPUTS` of build.ninja."""
+    """Reads the build steps from the lines `build OUTPUTS: RULE INPUTS` of build.ninja."""
     def words(text: str) -> list[str]:
         return [re.sub(r"\$([ :$])", r"\1", word) for word in re.findall(r"(?:\$.|[^ $])+", text)]
 
@@ -122,7 +122,7 @@ def compiler_files(compiler: str) -> list[str]:
 
 
 def header_directories(compiler: str) -> list[str]:
-    """They change when a newer standard library is installed beside the old one."""
+    """These directories change when a newer standard library is installed beside the old one."""
     said = said_by(compiler, "-E", "-v", "-x", "c++", "-")
     listed = said.partition("<...> search starts here:")[2].partition("End of search list")[0]
     return [os.path.realpath(line.strip()) for line in listed.strip().splitlines()]

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tempfile
 
-# Between them they have groups, security, objects, appends and mounts.
+# Together these seeds cover groups, security, objects, appends and mounts.
 TRAINING_SEEDS = "1..6"
 # --lite leaves the functions alone that the profile does not know.
 LAYOUT = ("--reorder-blocks=ext-tsp", "--reorder-functions=cdsort", "--split-functions",

@@ -28,7 +28,7 @@ FLAGS = [*COMPILER, "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wnon-virtual
          "-Wno-missing-designated-field-initializers"]
 # A number of files, not a time: the speed of a machine must not decide what is checked.
 FILES_MAX = 60
-COMMITS = 30  # whose files count as changed
+COMMITS = 30  # files of this many recent commits count as changed
 # Files share a precompiled header if they agree in which of these costly headers they include.
 COSTLY = ("core/base/error.h", "core/namespace/api/commands.h", "<fmt/format.h>", "<chrono>",
           "<boost/asio/awaitable.hpp>", "<nlohmann/json.hpp>", "<CLI/CLI.hpp>")
@@ -126,7 +126,7 @@ def failing(files: list[str], passes: Passes) -> list[str]:
 
 
 def check(files: list[str], whole: bool) -> list[str]:
-    """The files that fail. `whole`: also files that did not change, and without a bound."""
+    """Returns the failing files. With `whole`, all files are checked, changed or not."""
     passes = Passes("alone", [output_of([CLANG, "--version"]), *FLAGS], comments=False)
     unproven = [file for file in files if not passes.holds(file)]
     # The bound comes before the passes, so that a commit's result does not depend on earlier runs.

@@ -12,7 +12,7 @@ from layers import Table
 
 @functools.cache
 def listed(variable: str) -> frozenset[str]:
-    """A list of unit_exceptions.cmake."""
+    """Reads one named list from unit_exceptions.cmake."""
     text = (ROOT / "tools/cmake/unit_exceptions.cmake").read_text()
     return frozenset(text.partition(f"set({variable}")[2].partition(")")[0].split())
 

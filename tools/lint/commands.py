@@ -13,7 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 class CommandFailed(Exception):
-    """Its text is the report of the failure."""
+    """A command has failed. The exception's text is the report of the failure."""
 
 
 def _ending(code: int) -> str:
@@ -31,7 +31,7 @@ def _faster_malloc() -> dict[str, str]:
 
 
 def output_of(command: Iterable[object], subject: str = "", given: str = "") -> str:
-    """What the command prints. Raises CommandFailed. `subject` says what it worked on."""
+    """Returns the command's output, or raises CommandFailed with `subject` in its report."""
     words = [str(word) for word in command]
     name = pathlib.Path(words[0]).name + (f" on {subject}" if subject else "")
     variables = (_faster_malloc() if name.startswith("clang") else {}) | dict(os.environ)

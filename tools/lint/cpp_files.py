@@ -105,7 +105,7 @@ def generate_texts(out: pathlib.Path) -> None:
 
 
 def generate_sources() -> None:
-    """What the build writes and sources include; a build has it somewhere else."""
+    """Generates the files that sources include, so that the checks need no build."""
     GENERATED.mkdir(parents=True, exist_ok=True)
     schemas = sorted((ROOT / "core/proto").glob("*.proto"))
     output_of(["protoc", f"--proto_path={ROOT}", f"--cpp_out=lite:{GENERATED}", *schemas])

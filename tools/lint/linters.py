@@ -72,7 +72,7 @@ def install_python_tools() -> None:
 
 
 def run_linter(linter: str, files: list[pathlib.Path]) -> None:
-    """Raises CommandFailed."""
+    """Runs a linter, and raises CommandFailed if it fails."""
     if linter == "clang-tidy":
         tidy.check([name_of(file) for file in files if file.suffix == ".cc"])
         return

@@ -20,7 +20,7 @@ TIDY = "clang-tidy-22"
 OPTIONS = ["--quiet", "--warnings-as-errors=*", r"--header-filter=\.cc$",
            f"--config-file={ROOT}/.clang-tidy"]
 FLAGS = [*COMPILER, "-ferror-limit=0"]
-TOGETHER = 100  # files at most
+TOGETHER = 100  # the most files in one run of clang-tidy
 DOCTEST = "tests/doctest.h"
 
 
@@ -106,7 +106,7 @@ def failing(files: list[str], passes: Passes) -> list[str]:
 
 
 def check(files: list[str]) -> None:
-    """Raises CommandFailed."""
+    """Runs clang-tidy on the files. Raises CommandFailed if a command cannot run."""
     if not files:
         return
     # The other lines of the version describe the machine.

@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import sys
 
-# Their headers or generated sources are compiled into DogFS.
+# Headers or generated sources of these packages are compiled into DogFS.
 COMPILED_IN = {"libcli11-dev", "libfmt-dev", "libprotobuf-dev", "libspdlog-dev", "libxxhash-dev",
                "nlohmann-json3-dev"}
 BOOST = "/usr/include/boost/asio.hpp"  # the name of its package has a version

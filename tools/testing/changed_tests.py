@@ -39,7 +39,7 @@ def tests_of(files: list[str], cmake: str) -> list[str]:
         if file.startswith(BUILD_FILES) or file.rpartition("/")[0] == "tests":
             rows.update(kinds)
         elif file.startswith("scenarios/"):
-            rows.add("sim_run")  # it holds their schema, and its tests read them
+            rows.add("sim_run")  # sim_run has the scenarios' schema and tests
         elif owner and not file.endswith(".md"):
             rows.update({owner, f"{owner}_generated"} if file.endswith(".proto") else {owner})
         elif not file.startswith(LINT_FILES):

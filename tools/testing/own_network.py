@@ -44,7 +44,7 @@ def _make_namespace() -> None:
 
 
 def _is_allowed() -> bool:
-    """A child tries it: some systems refuse only a later step, and there is no way back."""
+    """Tries in a child process: some systems refuse only a later step, which cannot be undone."""
     child = os.fork()
     if child == 0:
         try:
@@ -56,7 +56,7 @@ def _is_allowed() -> bool:
 
 
 def enter() -> None:
-    """For this process and those that it starts from now on. Call it before any thread starts."""
+    """Moves this process and its future children to a new network. Call it before any thread."""
     if _is_allowed():
         _make_namespace()
     else:
@@ -65,7 +65,7 @@ def enter() -> None:
 
 
 def is_entered() -> bool:
-    """Whether this process has such a namespace."""
+    """Whether this process has its own network namespace."""
     try:
         with socket.socket() as control:
             answer = fcntl.ioctl(control, SIOCGIFADDR, struct.pack("16s24x", ALIAS))

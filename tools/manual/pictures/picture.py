@@ -78,7 +78,7 @@ def users(client: Box) -> Iterator[str]:
 
 
 def plain_json(scenario: str) -> str:
-    """Without the comments and trailing commas that a scenario may have."""
+    """Strips the comments and trailing commas that a scenario may have."""
     for extra in (r"(?://|#)[^\n]*|/\*.*?\*/", r",(?=\s*[]}])"):
         scenario = re.sub(rf'("(?:\\.|[^"\\])*")|{extra}', r"\1", scenario, flags=re.DOTALL)
     return scenario

@@ -12,7 +12,7 @@ WRITE = tuple(WriteOptions.__annotations__)
 COPY = ("if_absent", "if_version", "parents")
 MOVE = ("if_absent", "parents")
 TEXT = ("encoding", "errors", "newline")
-# fsspec and its callers give these to any file system. None of them protects data.
+# fsspec and its callers give these options to any file system. None of them protects data.
 _HINTS = {*TEXT, "block_size", "blocksize", "buffering", "cache_type", "cache_options", "size",
           "fill_cache", "default_cache", "refresh", "callback", "batch_size",
           "chunksize", "max_concurrency", "recursive", "maxdepth", "on_error", "auto_mkdir",

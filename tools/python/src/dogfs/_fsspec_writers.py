@@ -20,7 +20,7 @@ from dogfs._unwinding import Outcome, failure_of_wrapper, opener_always_closes, 
 from dogfs.errors import Killed
 from dogfs.files import Appender, TextWriter, Writer
 
-# Their compressors cannot flush, but their readers accept concatenated streams.
+# These formats' compressors cannot flush, but their readers accept concatenated streams.
 _FLUSHED_BY_NEW_STREAM = ("bz2", "lzma", "xz")
 # The collector finalizes the objects of a cycle in any order. So each open file keeps its inner
 # layers reachable from here, under its id, until it has written its last bytes to them.
@@ -234,7 +234,7 @@ class CompressingWriter(_WrittenFile):
 
     def _finish(self) -> None:
         del _INNER_LAYERS[id(self)]
-        if self._file.closed:  # by a transaction that failed
+        if self._file.closed:  # a failed transaction has closed the file
             return
         if self._pid != os.getpid():
             self._file.discard()

@@ -24,7 +24,7 @@ _new_bytes = ctypes.PYFUNCTYPE(ctypes.py_object, c_char_p, ctypes.c_ssize_t)(
 
 
 def unfilled_bytes(size: int) -> bytes:
-    """For C to fill, before any other code sees them."""
+    """Allocates uninitialised bytes, which C must fill before any other code sees them."""
     content: bytes = _new_bytes(None, size)
     return content
 
@@ -32,7 +32,7 @@ def unfilled_bytes(size: int) -> bytes:
 def map_pages(content: bytes) -> None:
     """Spare the client's one thread the page faults of new memory, which cost more than the copy.
 
-    This changes no byte, so a read may be under way. Kernels before 5.14 refuse it, without harm.
+    This changes no byte, so a read may be in flight. Kernels before 5.14 refuse it, without harm.
     """
     if len(content) >= _MAPPED_BYTES_MIN:
         address = c_void_p.from_buffer(c_char_p(content)).value or 0
@@ -89,7 +89,7 @@ class Call(c_void_p):
         return number
 
     def entries(self) -> list[CEntry]:
-        """Valid until the call is freed."""
+        """The call's entries, which are valid until the call is freed."""
         count = self.library.dogfs_entry_count(self)
         return [self.library.dogfs_entry_at(self, index).contents for index in range(count)]
 
@@ -166,7 +166,7 @@ def client_library() -> ctypes.CDLL:
 
 
 def encoded(text: str) -> bytes:
-    """A text for C, which would take a NUL character for its end."""
+    """Encodes a text for C, which would take a NUL character for its end."""
     if "\0" in text:
         raise ValueError("a path, name or option of DogFS cannot hold a NUL character")
     return text.encode(errors="surrogateescape")

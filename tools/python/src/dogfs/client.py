@@ -34,7 +34,7 @@ class Entry:
     size: int
     modified_ns: int  # since 1970
     version: str | None  # of a file, for `if_version`
-    link_target: str | None = None  # of a symbolic link
+    link_target: str | None = None  # set only for a symbolic link
     is_special: bool = False  # a named pipe, socket or device
 
     @property
@@ -67,7 +67,7 @@ class WriteOptions(TypedDict, total=False):
     parents: bool  # makes the directories above the file
     policy: str | None  # such as "rep-3", in place of the directory's storage policy
     key: str | None  # encrypts the file with this key of the cluster's key ring
-    customer_key: bytes | None  # or with these 32 bytes, which every reader must then give
+    customer_key: bytes | None  # or encrypts with this 32-byte key, which readers must give
 
 
 _OPTIONS_OF_MODES = {"r": ["customer_key"], "w": list(WriteOptions.__annotations__),
@@ -163,7 +163,7 @@ class Client:
         return self._connect().begin(function, _native.encoded(path), *arguments)
 
     def _check_writable(self, path: str) -> None:
-        """The view of a snapshot raises here."""
+        """Raises if this client is the read-only view of a snapshot."""
 
     def _change(self, function: str, path: Path, *arguments: object) -> str:
         path = _absolute(path)
@@ -188,7 +188,7 @@ class Client:
 
     @property
     def name(self) -> str:
-        """Of a simulated cluster's client: "client-1", as a victim of faults. Otherwise empty."""
+        """A simulated client's name for use in faults, such as "client-1". Otherwise empty."""
         return (self._connection or self._connect()).name
 
     @property
@@ -202,7 +202,7 @@ class Client:
             self._connection.close()
 
     def put(self, path: Path, data: _native.Bytes, **options: Unpack[WriteOptions]) -> None:
-        """Store a file, whole or not at all, in place of a file that is there."""
+        """Store a file atomically, replacing any existing file."""
         with self._begin_put(path, data, options) as call:
             call.wait(_absolute(path))
 
@@ -326,7 +326,7 @@ class Client:
             return _entry(call.wait(path).entries()[0])
 
     def exists(self, path: Path) -> bool:
-        """Raises if the cluster cannot tell."""
+        """Whether the path exists. Raises if the cluster cannot tell."""
         try:
             self.stat(path)
         except (FileNotFoundError, NotADirectoryError):
@@ -361,7 +361,7 @@ class Client:
         return [entry.name for entry in self.scandir(path)]
 
     def mkdir(self, path: Path, *, parents: bool = False) -> None:
-        """With `parents`, as `mkdir -p`: a directory that is there is no error."""
+        """Create a directory. With `parents`, as `mkdir -p`: an existing directory is accepted."""
         self._change("make_directory", path, _native.options(parents=parents))
 
     def rename(self, source: Path, target: Path, *, if_absent: bool = False,
@@ -383,12 +383,12 @@ class Client:
         self._change("remove", path, _native.options(recursive=recursive, if_version=if_version))
 
     def create_snapshot(self, path: Path, name: str) -> None:
-        """Keep a directory as it is now. For administrators."""
+        """Take a snapshot of a directory tree. For administrators."""
         if warning := self._change("create_snapshot", path, _native.encoded(name)):
             warnings.warn(warning, RuntimeWarning, stacklevel=2)
 
     def delete_snapshot(self, path: Path, name: str) -> None:
-        """Present files do not change. For administrators."""
+        """Delete a snapshot. Current files do not change. For administrators."""
         self._change("delete_snapshot", path, _native.encoded(name))
 
     def snapshots(self, path: Path = "/") -> list[Snapshot]:
@@ -415,7 +415,7 @@ def _checked(at_once: int) -> int:
 
 def _side_by_side(calls: Iterator[tuple[Path, _native.Call]],
                   at_once: int) -> Iterator[bytes | OSError]:
-    """The bytes or the error of each call, in order. Taking from `calls` begins a call."""
+    """The bytes or the error of each call, in order. Calls start as `calls` is iterated."""
     under_way: collections.deque[tuple[Path, _native.Call]] = collections.deque()
 
     def oldest() -> bytes | OSError:

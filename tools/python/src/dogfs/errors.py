@@ -23,7 +23,7 @@ class Killed(BaseException):
 
 
 _INVALID, _CLOSED, _KILLED = 1, 11, 17
-# By the statuses of dogfs/c.h. OSError picks its own subclass by the number.
+# Indexed by the statuses of dogfs/c.h. OSError picks its own subclass by the errno.
 _OS_ERRORS: dict[int, tuple[type[OSError], int]] = {
     2: (OSError, errno.ENOENT),
     3: (OSError, errno.EEXIST),

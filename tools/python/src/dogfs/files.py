@@ -38,7 +38,7 @@ class RawReader(io.RawIOBase):
 
     @property
     def identity(self) -> tuple[str, int]:
-        """Differs after the file was replaced, truncated, appended to or written in place."""
+        """A value that changes when the file is replaced, truncated, appended to or written."""
         return self._contents, self.size
 
     def _open(self) -> tuple[_native.Connection, int, str, int]:
@@ -303,7 +303,7 @@ class Appender(io.BufferedIOBase):
             self.discard()
 
     def _drop_foreign_buffer(self) -> None:
-        """The bytes belong to the parent of this fork, or to a program that a fault has killed."""
+        """Drop buffered bytes that belong to this fork's parent, or to a killed program."""
         if self._life_of_buffer != self._life():
             self._buffer, self._life_of_buffer = bytearray(), self._life()
 

@@ -35,7 +35,7 @@ Details: TypeAlias = dict[str, Any]
 # A hold costs log entries, which would be most of the work for a small file. Without a hold, reads
 # are still of one version, but fail once the blocks of a replaced file are deleted.
 _HELD_FROM_BYTES = 64 << 20
-# fsspec and pandas give these to any file system.
+# fsspec and pandas give these options to any file system.
 _IGNORED_OPTIONS = {"use_listings_cache", "listings_expiry_time", "max_paths", "asynchronous",
                     "auto_mkdir", "anon"}
 # The cluster's own records, as in tools/dogfs/transfer/reserved_names.h.
@@ -350,7 +350,7 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
         if not exist_ok:
             return self.mkdir(path)
         with contextlib.suppress(PermissionError):
-            if self.isdir(path):  # libraries ask before each write; a question costs no log entry
+            if self.isdir(path):  # libraries ask before each write; a query costs no log entry
                 return
         self.client.mkdir(self._path(path), parents=True)
 
@@ -363,7 +363,7 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
         self.client.remove(self._path(path))
 
     def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
-        """Without `maxdepth`, a tree goes in one step. A missing path does not keep the others."""
+        """Without `maxdepth`, a tree goes in one step. A missing path does not stop the rest."""
         by_levels = recursive and maxdepth is not None
         missing = None
         for name in reversed(self.expand_path(path, by_levels, maxdepth) if path != [] else []):
@@ -433,7 +433,7 @@ class DogFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def cp_file(self, path1: Path, path2: Path, *, _named: Container[str] | None = None,
                 **kwargs: Any) -> None:
-        """No bytes move, so the copy has the key and the storage policy of its source."""
+        """The copy shares its source's blocks, and so has the same key and storage policy."""
         options = _fsspec_options.checked("copy()", kwargs, _fsspec_options.COPY)
         copy = functools.partial(self.client.copy, target=self._path(path2),
                                  **{"parents": True, **options})

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-# Both in the order of dogfs/sim.h.
+# Both lists of fault kinds are in the order of dogfs/sim.h.
 FaultKind: TypeAlias = Literal[
     "kill", "power_loss", "pause", "cut_off", "hears_nothing", "is_not_heard", "slow_links",
     "slow_disk", "hung_disk", "disk_errors", "disk_full", "lost_disk"]
@@ -51,8 +51,8 @@ class Fault:
 
     kind: FaultKind
     victim: str
-    after: float = 0  # from its injection
-    lasts: float | None = None  # None: for good
+    after: float = 0  # seconds from inject() to the fault's start
+    lasts: float | None = None  # None: permanent
 
 
 @dataclasses.dataclass(frozen=True)
@@ -64,7 +64,7 @@ class ProgramFault:
     """
 
     kind: ProgramFaultKind
-    after_calls: int = 0  # so many calls pass first
+    after_calls: int = 0  # the number of calls before the fault strikes
     lasts: float = 0
     victim: str = "client:any"  # or the name of a client or an endpoint
 
@@ -73,7 +73,7 @@ class ProgramFault:
 class Endpoint:
     """A real port on loopback that serves S3 and REST from a simulated cluster."""
 
-    name: str  # as a victim of faults
+    name: str  # names this endpoint as the victim of a fault
     url: str
     access_key: str
     secret_key: str
@@ -110,7 +110,7 @@ _SECONDS_MAX = 30 * 86400
 
 # Names the page of a failed run that has no `page` of its own. The pytest plugin sets it.
 default_page: Callable[[], pathlib.Path] | None = None
-# Hears of each new cluster. The pytest plugin sets it.
+# Called for each new cluster. The pytest plugin sets it.
 _on_start: Callable[["Cluster"], None] | None = None
 
 
@@ -168,7 +168,7 @@ class _Threads:
     def __init__(self, any_thread: bool) -> None:
         self.any_thread = any_thread
         self.owner = threading.get_ident()
-        self.programs: set[int] = set()  # of run_together()
+        self.programs: set[int] = set()  # the threads of run_together()
         self.pid = os.getpid()
         self.closed = False
 
@@ -321,7 +321,7 @@ class Cluster:
         return self._s3_clients[-1]
 
     def inject(self, *faults: Fault | ProgramFault) -> None:
-        """Times and calls count from now."""
+        """Schedule faults. Their delays and call counts start from now."""
         for fault in faults:
             if isinstance(fault, Fault):
                 if fault.lasts == 0:
@@ -349,7 +349,7 @@ class Cluster:
         """Let simulated time pass, in place of time.sleep(). A minute costs about a second."""
         _milliseconds(seconds, "seconds")
         left = round(seconds * 1e9)
-        while True:  # in pieces, between which Ctrl-C is heard
+        while True:  # sleep in steps, so that Ctrl-C is handled
             piece = min(left, 10**10)
             self._call("sleep", piece)
             if (left := left - piece) == 0:
@@ -360,7 +360,7 @@ class Cluster:
 
         Raises Unavailable if a fault without an end keeps the cluster from answering.
         """
-        self.sleep(max(0, self._faults_end - self.now()))  # here Ctrl-C is heard
+        self.sleep(max(0, self._faults_end - self.now()))  # Ctrl-C can interrupt this wait
         self._call("heal")
 
     def run(self, program: Callable[..., T], *arguments: object) -> T | Killed:
@@ -424,7 +424,7 @@ class Cluster:
         return [results[index] for index in range(len(programs))]
 
     def _conduct(self, perform: object, count: int) -> _native.Call:
-        """On another thread, so that this thread hears Ctrl-C, which closes the cluster."""
+        """Runs on another thread, so that this thread gets Ctrl-C, which closes the cluster."""
         calls: list[_native.Call] = []
         ended = threading.Event()
 
@@ -454,7 +454,7 @@ class Cluster:
         self._call("draw", os.fsencode(file), verdict and verdict.encode(errors="replace"))
 
     def report(self, error: BaseException) -> str:
-        """Draw the run that ended with this error, if it has a page. Return words on both."""
+        """Draw the run that ended with this error, if it has a page. Return a note on both."""
         words = f"The simulated DogFS cluster had seed {self.seed}."
         page = self._page or (default_page and default_page())
         if not page or self._threads.closed:

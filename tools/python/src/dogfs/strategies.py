@@ -28,7 +28,7 @@ def seeds() -> st.SearchStrategy[int]:
 
 
 def cluster_faults(*, within: float = 5, lasts: float = 5) -> st.SearchStrategy[Fault]:
-    """A fault that comes `within` so many seconds, ends by itself, and destroys no durable byte."""
+    """A fault that starts in `within` seconds, ends by itself, and destroys no durable byte."""
     return st.builds(lambda trouble, after, length: Fault(trouble[0], trouble[1], after, length),
                      st.sampled_from(_TROUBLES), _seconds(0, within), _seconds(0.05, lasts))
 
