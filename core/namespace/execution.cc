@@ -122,7 +122,7 @@ Response execute_in_group(Tables& tables, EntryContext entry, const Command& com
       is_one_of<StepGroup, StepTreeSnapshots, ExpireSession, FollowImport, EvictMount>(operation))
     return execute_command(tables, entry, command);
   if (auto imported = import_into_group(tables, entry, operation)) return *std::move(imported);
-  if (is_one_of<BeginImport, ImportRows, FinishImport>(operation))  // of an earlier release
+  if (is_one_of<BeginImport, ImportRows, FinishImport>(operation))  // sent by an earlier release
     return fail(Code::kPrecondition,
                 "the cluster has several metadata groups; import into a new cluster, and split "
                 "that afterwards");

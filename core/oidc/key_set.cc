@@ -28,7 +28,7 @@ struct Algorithm {
   std::string_view family;
   const char* digest;
   bool pss = false;
-  size_t coordinate_bytes = 0;  // of ECDSA
+  size_t coordinate_bytes = 0;  // ECDSA only
 };
 constexpr auto kAlgorithms = std::to_array<Algorithm>({{"RS256", "RSA", "SHA256"},
                                                        {"RS384", "RSA", "SHA384"},

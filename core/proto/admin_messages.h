@@ -100,7 +100,7 @@ struct RootGroupStatus {
   ClusterId cluster;
   std::vector<MemberStatus> members;
   bool joint = false;              // the Raft group is in joint consensus
-  std::vector<DiskReports> disks;  // of the chunk servers; only from the leader
+  std::vector<DiskReports> disks;  // the chunk servers' disks; only from the leader
   trust::Mode security = {};
   std::vector<GroupStatus> groups;            // from the leader of a partitioned cluster
   std::vector<std::string> cut_off_gateways;  // "host:port" of gateways reaching no chunk server

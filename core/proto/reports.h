@@ -159,7 +159,7 @@ struct DiskReports {
   bool unchecked = false;            // the server may have losses that the leader has not recorded
   bool overloaded = false;           // the server has refused requests in the last seconds
   uint32_t round_trip_us = 0;        // on the server's quickest path; 0: not known
-  uint32_t usual_round_trip_us = 0;  // of the other servers
+  uint32_t usual_round_trip_us = 0;  // the typical round trip of the other servers
   uint32_t transfer_us = 0;          // of a test transfer, if that is why the server counts as slow
   uint32_t usual_transfer_us = 0;
   void describe(auto& fields) {

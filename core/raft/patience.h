@@ -37,7 +37,7 @@ class HeartbeatDelay {
   uint64_t ticks() const;
 
  private:
-  uint64_t sent_at_ = 0;  // of the newest heartbeat that was answered
+  uint64_t sent_at_ = 0;  // send tick of the newest answered heartbeat
   uint64_t answered_at_ = 0;
   uint64_t lasting_ = 0;
   uint64_t decayed_at_ = 0;

@@ -28,7 +28,7 @@ enum class EncryptionKind : uint8_t {
 struct Encryption {
   EncryptionKind kind = EncryptionKind::kNone;
   std::string key_id = {};        // for kKms, as the client spelled it; empty: it named no key
-  std::string customer_key = {};  // of kCustomer: 32 bytes
+  std::string customer_key = {};  // 32 bytes; set only for kCustomer
   bool operator==(const Encryption&) const = default;
 };
 

@@ -52,7 +52,7 @@ class JsonBounds final : public nlohmann::json::json_sax_t {
     return false;
   }
 
-  std::vector<std::set<std::string>> names_;  // of each open object or array
+  std::vector<std::set<std::string>> names_;  // the member names seen in each open container
   size_t values_ = 0;
   std::string flaw_;
 };

@@ -10,7 +10,7 @@ namespace dogfs::s3 {
 struct AuthorizationV2 {
   std::string access_key;
   std::string signature;
-  std::optional<std::string> expires;  // of a presigned URL
+  std::optional<std::string> expires;  // set only for a presigned URL
 };
 
 // Returns nothing if the request has no signature of this version.

@@ -25,7 +25,7 @@ struct Portion {
 struct ShareNotes {
   std::string reached = {};  // if set, the partial answer ended early, after this key
   uint64_t ahead = 0;        // estimated number of keys after `reached` in the same folder
-  std::vector<std::string> markers = {};     // of a listing of versions: see KeyPage
+  std::vector<std::string> markers = {};     // set in a listing of versions; see KeyPage
   std::vector<std::string> joint_keys = {};  // keys whose versions may be in two groups
   // The indexes of objects that are shared directories. An entry for the same key from the group
   // that stores the directory's names takes precedence.

@@ -27,7 +27,7 @@ struct LockRows {
 struct UnlockRows {
   TransactionId transaction;
   std::optional<Outcome> outcome = {};
-  Appended<uint64_t> stamp_clock = {};  // of the coordinator
+  Appended<uint64_t> stamp_clock = {};  // the coordinator's clock for trash names
   auto fields(this auto& self) {
     return std::tie(self.transaction, self.outcome, self.stamp_clock);
   }

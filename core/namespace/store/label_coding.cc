@@ -60,7 +60,7 @@ constexpr std::array kUsualLabels = {
 struct Alphabet {
   std::string_view digits;
   unsigned bits = 0;  // bits per digit
-  size_t group = 0;   // "=" pads the text to a multiple of so many digits
+  size_t group = 0;   // "=" pads the text to a multiple of this many digits
 };
 constexpr Alphabet kHexDigits{"0123456789abcdef", 4, 1};
 constexpr Alphabet kBase64Digits{"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/",

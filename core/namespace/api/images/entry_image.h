@@ -26,14 +26,14 @@ struct EntryImage {
   InodeAttributes attributes = {};
   WallTime modified = {};
   std::optional<WallTime> changed = {};
-  std::optional<WallTime> names_modified = {};  // of a directory, as mounts show it
+  std::optional<WallTime> names_modified = {};  // a directory's mtime, as mounts show it
   // A directory's own settings. For a file: the name of its key, and a storage policy that is
   // stronger than that of its directory.
   Layout layout = {};
   Quota quota = {};
   FileType type = FileType::kRegular;
   uint64_t device = 0;
-  std::string target = {};  // of a symbolic link
+  std::string target = {};  // the target of a symbolic link
   uint64_t length = 0;
   std::optional<WallTime> noncurrent_since = {};
   std::vector<Segment> customer_segments = {};  // the file's data are these encrypted segments
@@ -70,7 +70,7 @@ struct EntryImage {
 // For administrators. The path may lead through dormant directories.
 struct ImageQuery {
   std::string path;
-  uint64_t sequence = 0;  // of a noncurrent version of that name
+  uint64_t sequence = 0;  // nonzero: selects a noncurrent version of the name
   void describe(auto& fields) {
     fields(1, "path", path, limits::kPathBytesMax);
     fields(2, "sequence", sequence);

@@ -27,7 +27,7 @@ inline constexpr std::string_view kLastPiece = "%s3-key:";
 // The prefix of each earlier piece: a directory whose names continue the key without a slash.
 inline constexpr std::string_view kMorePiece = "%s3-key+";
 inline constexpr size_t kPieceBytesMax = limits::kNameBytesMax - kLastPiece.size();
-inline constexpr size_t kPieceBytesMin = kPieceBytesMax - 3;  // of all pieces but the last
+inline constexpr size_t kPieceBytesMin = kPieceBytesMax - 3;  // except for the last piece
 
 // The names from the bucket down. kInvalid for an empty key, and for one that is not UTF-8 or has
 // a NUL byte; kTooLarge over limits::kKeyBytesMax.

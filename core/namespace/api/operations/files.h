@@ -173,10 +173,10 @@ struct Publish {
   std::string path;
   uint64_t length = 0;
   PublishCondition condition = PublishCondition::kOverwrite;
-  FileVersion version;                     // for kIfVersion: the existing file's version
-  InodeAttributes attributes;              // of the new file; the owner defaults to the asker
-  std::optional<WallTime> modified;        // of the new file; absent: now
-  std::optional<Keep> keep = {};           // keeps the replaced file as a version
+  FileVersion version;               // for kIfVersion: the existing file's version
+  InodeAttributes attributes;        // the new file's attributes; the owner defaults to the caller
+  std::optional<WallTime> modified;  // of the new file; absent: now
+  std::optional<Keep> keep = {};     // keeps the replaced file as a version
   std::optional<ObjectWrite> object = {};  // in place of `path`
   std::optional<KeyReference> key = {};    // present: `length` covers one encrypted segment
   // At most one entry, which overrides path, condition and attributes. A vector keeps puts small.

@@ -37,7 +37,7 @@ struct CreateEntry {
   std::string target = {};  // the target of a symbolic link
   uint64_t device = 0;
   InodeAttributes attributes = {};
-  std::optional<WallTime> modified = {};  // of a file; absent: now
+  std::optional<WallTime> modified = {};  // a new file's mtime; absent: now
   bool replaces = false;                  // replace an existing file of that name
   uint64_t writer = 0;                    // as in WriteInode
   uint32_t umask = 0;  // bits cleared from the mode, unless the directory has a default ACL

@@ -207,7 +207,7 @@ struct NamedPart {
 struct CompleteMultipart {
   ObjectWrite to;
   std::vector<NamedPart> parts;  // ascending
-  std::vector<Label> labels;     // of the object
+  std::vector<Label> labels;     // the labels of the completed object
   uint64_t length = 0;           // the sum of the parts' lengths, or else kStale
   void describe(auto& fields) {
     fields(1, "to", to);

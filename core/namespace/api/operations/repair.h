@@ -105,7 +105,7 @@ struct AdoptShards {
 // converted block, if these shards are enough to read it. Otherwise nothing changes.
 struct AdoptConversion {
   uint64_t length = 0;             // the block's length, according to the shard files
-  std::vector<FoundShard> shards;  // of one block and generation
+  std::vector<FoundShard> shards;  // all from one block and generation
   void describe(auto& fields) {
     fields(1, "length", length);
     fields(2, "shards", shards, limits::kShardsMax);

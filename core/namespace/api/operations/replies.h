@@ -112,7 +112,7 @@ struct AppendOpened {
 // A sealed append block whose logs are still there.
 struct AppendLog {
   BlockId block;
-  Generation generation;  // of the logs
+  Generation generation;  // the generation of the append logs
   uint64_t length = 0;
   uint32_t ordinal = 0;
   std::vector<PlacedShard> holders;  // the replicas that have all its bytes durably

@@ -39,7 +39,7 @@ struct MovedRange {
   BlockId from = {};  // 0: the bytes are inline
   uint64_t offset = 0;
   uint64_t length = 0;
-  uint64_t fingerprint = 0;  // of inline bytes
+  uint64_t fingerprint = 0;  // identifies the inline bytes, if `from` is 0
   uint64_t to_offset = 0;    // in the new block
   void describe(auto& fields) {
     fields(1, "file", file);

@@ -83,7 +83,7 @@ void shrink_tree(Tables& tables, const EntryContext& entry, Slot slot, InodeId r
                  Budget& budget) {
   struct Level {
     InodeId directory;
-    Slot slot;  // of its outbox row
+    Slot slot;  // the slot of the directory's outbox row
   };
   std::vector<Level> path{{root, slot}};
   while (!path.empty() && budget.left()) {

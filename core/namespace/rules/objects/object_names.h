@@ -15,8 +15,8 @@
 
 namespace dogfs::metadata {
 
-// Makes the missing directories of a path, as implied directories. A file in the way becomes the
-// own object of the directory that takes its name. kPrecondition: that file lies in the root.
+// Makes the missing directories of a path, as implied directories. A conflicting file becomes the
+// own object of the directory that takes its name. kPrecondition: that file is in the root.
 Response make_implied(Tables& tables, const EntryContext& entry, const MakeDirectory& operation,
                       const std::vector<std::string_view>& names);
 

@@ -85,7 +85,7 @@ class Destination {
   std::string_view path_;
   const std::optional<Keep>& keep_;
   Resolved target_;
-  std::optional<KeyPlace> key_;  // of an object, a part, or a path in a bucket with versions
+  std::optional<KeyPlace> key_;  // set for an object, a part, or a path in a bucket with versions
   bool object_ = false;
   Origin origin_ = Origin::kRequest;
   std::optional<std::string> part_;  // a part's name in the upload's directory (target_)

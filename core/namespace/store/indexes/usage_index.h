@@ -58,7 +58,7 @@ class UsageIndex {
  public:
   struct Totals {
     uint64_t named_bytes = 0;  // total size of all linked files, including removed trees
-    uint64_t part_bytes = 0;   // of the parts of multipart uploads
+    uint64_t part_bytes = 0;   // total size of the parts of multipart uploads
     bool operator==(const Totals&) const = default;
   };
 
