@@ -24,7 +24,7 @@ struct MountBenchOptions {
   uint64_t sequential_bytes = limits::kGiB;
   uint64_t small_bytes = 100 * limits::kMiB;
   uint64_t large_bytes = 10 * limits::kGiB;
-  uint32_t seconds = 10;  // of random writes, for each file in each round
+  uint32_t seconds = 10;  // duration of random writes, for each file in each round
   uint32_t rounds = 3;
 };
 

@@ -13,7 +13,7 @@
 namespace dogfs::tool {
 
 struct GatewayPlan {
-  nodes::GatewayOptions gateway;  // of each thread
+  nodes::GatewayOptions gateway;  // the options for each thread
   uint32_t threads = 1;
   uint64_t memory = 0;  // of all threads together
   HttpsPlan https;

@@ -112,7 +112,7 @@ class SimulatedCluster::Stage {
   uint64_t probes_ = 0;
   Random think_random_;
   std::set<std::string> announced_;
-  std::map<std::thread::id, uint32_t> refused_calls_;  // of the threads of killed programs
+  std::map<std::thread::id, uint32_t> refused_calls_;  // calls per thread of a killed program
 };
 
 namespace sim {

@@ -43,7 +43,7 @@ class RunReport {
   const Subject subject_;
   std::map<uint64_t, std::vector<sim::Violation>> failures_;  // by seed, bounded
   uint64_t failed_ = 0;
-  sim::ServiceTable service_;  // of the runs of a scenario file
+  sim::ServiceTable service_;  // client service over the runs of a scenario file
 };
 
 }  // namespace dogfs::tool

@@ -174,7 +174,7 @@ Result<void> mutants_command(Output& output, const SimOptions& options) {
                 "no bugs can be planted in this build: tools/build mutants dogfs "
                 "dogfs-sim && build/mutants/dogfs sim mutants");
   TRY(scenario, load_scenario(options.scenario));
-  // A hunt ends with the first seed that kills, and a rare bug needs hundreds of drawn runs.
+  // A hunt ends with the first seed that kills, and a rare bug needs hundreds of randomised runs.
   constexpr SeedRange kHunted{1, 500};
   TRY(given, seeds_of(options, scenario));
   const SeedRunsOptions seeds{.seeds = !scenario && options.seeds.empty() ? kHunted : given,

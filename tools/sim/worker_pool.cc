@@ -22,7 +22,7 @@ namespace {
 // Answers begin with this byte; any other line is the worker's diagnostic output.
 constexpr char kAnswer = '\x1e';
 constexpr size_t kLastWordsMax = 4000;
-constexpr std::chrono::seconds kJobLimit{300};  // of processor time; then the worker is killed
+constexpr std::chrono::seconds kJobLimit{300};  // CPU time after which a worker is killed
 
 bool write_all(int descriptor, std::string_view text) {
   while (!text.empty()) {

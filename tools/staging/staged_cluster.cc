@@ -105,7 +105,7 @@ Result<void> StagedCluster::start(const LocalNode& node) {
 }
 
 Result<void> StagedCluster::kill(const LocalNode& node) {
-  if (!cluster_.process(node).running()) return {};  // it ended by itself
+  if (!cluster_.process(node).running()) return {};  // the server has exited already
   return kill_server(cluster_, node);
 }
 

@@ -17,7 +17,7 @@ struct ServiceSteps {
     uint64_t declined = 0;  // as Span::declined
     uint64_t refused = 0;   // operations that the cluster could not serve
     uint64_t unknown = 0;
-    Duration median{};  // of the operations that were done or declined
+    Duration median{};  // median latency of the operations that were done or declined
     Duration p99{};
 
     bool has_latency() const { return done + declined > 0; }

@@ -42,7 +42,7 @@ struct Label {
   std::string_view part;
   std::string_view operation;  // "put", "get", "read", "append"
   std::string_view condition;  // "", "1 dead"
-  uint64_t bytes = 0;          // of one operation
+  uint64_t bytes = 0;          // bytes per operation
   uint32_t clients = 1;
   uint32_t round = 1;
 };

@@ -46,7 +46,7 @@ class NullSystem {
   };
   struct Work {
     Request request = Request::kFile;
-    uint32_t bytes_each = 0;  // of one operation, at each sink
+    uint32_t bytes_each = 0;  // bytes per operation, at each sink
     uint32_t sinks = 1;       // how many sinks to use, from the first on
     uint32_t clients = 1;
     double seconds = 1;

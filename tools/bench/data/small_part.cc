@@ -15,7 +15,7 @@ using Request = NullSystem::Request;
 
 constexpr uint32_t kClients = 16;
 constexpr uint32_t kShards = 6;
-constexpr uint32_t kReplicas = 3;  // of metadata
+constexpr uint32_t kReplicas = 3;  // metadata replicas
 
 std::string path_of(uint64_t bytes, uint32_t worker, uint64_t file) {
   return fmt::format("/small-{}-{}-{}", bytes, worker, file);

@@ -148,7 +148,7 @@ Work measure(uint64_t count, Act act) {
   return work;
 }
 
-// The same rows, put one after the other into a std::map.
+// The baseline: inserts the same rows into a std::map, one at a time.
 Work fill_map(const StateMachine& machine) {
   std::map<std::string, std::string> rows;
   Work work;

@@ -69,7 +69,7 @@ class RemovalBench {
   static constexpr uint64_t kBlocksPerFile = 128;
   static constexpr uint64_t kPutBytes = 8 * limits::kKiB;
 
-  // Of the removed blocks, those that still have a row. Each put adds one block.
+  // The number of removed blocks that still have a row. Each put adds one block.
   uint64_t left() const { return counters_.blocks + counters_.garbage_blocks - puts_; }
 
   Result<Timed> work(const Effort& effort, const Operation& operation) {

@@ -17,7 +17,7 @@ struct RemovalBenchOptions {
   uint64_t blocks = 1'000'000;
   uint64_t real_blocks = 10'000;  // how many of `blocks` have real shards
   uint32_t samples = 15;          // samples during the removal; 0: until the last block is gone
-  double seconds = 2;             // of one sample; a pause of four times as long follows
+  double seconds = 2;             // duration of one sample; a pause of four times as long follows
 };
 
 // Removes all its files and processes, even after a signal, like run_data_bench().

@@ -53,7 +53,7 @@ class SnapshotsBench {
   static constexpr Duration kReleaseTimeMax = 600s;
 
   struct CpuTime {
-    double all_us = 0;  // of the client and all servers
+    double all_us = 0;  // CPU time of the client and all servers
     double metadata_us = 0;
   };
   struct Comparison {

@@ -16,7 +16,7 @@ struct SnapshotsBenchOptions {
   std::filesystem::path directory;  // empty: a temporary directory
   uint32_t snapshots = 100;         // before the first round; each round adds a snapshot
   uint32_t rounds = 8;
-  uint64_t puts = 1000;  // of each kind, in each round and cluster
+  uint64_t puts = 1000;  // puts of each kind, per round and cluster
 };
 
 // Removes all its files and processes, even after a signal, like run_data_bench().

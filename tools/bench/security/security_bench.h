@@ -15,9 +15,9 @@ class Output;
 
 struct SecurityBenchOptions {
   std::filesystem::path directory;      // empty: a temporary directory
-  uint64_t bytes = 256 * limits::kMiB;  // of a large file
+  uint64_t bytes = 256 * limits::kMiB;  // size of a large file
   uint32_t rounds = 3;
-  double seconds = 2;                           // of each measurement of small files
+  double seconds = 2;                           // duration of each measurement of small files
   uint32_t commands = 20;                       // short commands in each round
   std::optional<uint64_t> lease_drift_percent;  // absent: the leader has no lease
 };

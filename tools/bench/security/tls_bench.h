@@ -14,7 +14,7 @@ class Output;
 
 struct TlsBenchOptions {
   std::filesystem::path directory;      // empty: a temporary directory
-  uint64_t bytes = 128 * limits::kMiB;  // of the file
+  uint64_t bytes = 128 * limits::kMiB;  // size of the file that is fetched
   uint32_t rounds = 9;
 };
 

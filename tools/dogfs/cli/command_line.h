@@ -14,11 +14,10 @@ class ParseError;
 
 namespace dogfs::tool {
 
-// The same words in the order that `app` reads: `--json ls` and `cluster --json status` have their
-// options behind the command, `find -name` and `head -5` are `find --name` and `head -n 5`.
-// What follows a command that is a program of its own (CLI::App::prefix_command) stays as it is.
-// `help ls` is `ls --help`.
-// kInvalid: there is no such command, or no such option of it.
+// Reorders the words as `app` expects: `--json ls` and `cluster --json status` have their options
+// behind the command, `find -name` and `head -5` are `find --name` and `head -n 5`. What follows a
+// command that is a program of its own (CLI::App::prefix_command) stays as it is. `help ls` is `ls
+// --help`. kInvalid: there is no such command, or no such option of it.
 Result<std::vector<std::string>> arrange_words(CLI::App& app, std::vector<std::string> words);
 
 // CLI11 reads a word "[a,b]" as two where several may stand, and "++" as the end of a command. Such

@@ -31,8 +31,8 @@ using nlohmann::json;
 
 namespace {
 
-constexpr uint32_t kServersMax = 99;  // of each kind
-constexpr uint32_t kDisksMax = 8;     // of a chunk server
+constexpr uint32_t kServersMax = 99;  // servers of each kind
+constexpr uint32_t kDisksMax = 8;     // per chunk server
 // Below this count an even number of metadata servers gains nothing for the quorum. From here on,
 // the servers exist to hold groups.
 constexpr uint32_t kEvenMetadataMin = 6;

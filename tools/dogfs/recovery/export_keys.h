@@ -15,7 +15,7 @@
 namespace dogfs::tool {
 
 struct ExportKeys {
-  std::string first_authority;  // its fingerprint; no replacement changes it
+  std::string first_authority;  // a fingerprint, which no key replacement changes
   uint64_t authorities = 0;     // how many authorities the cluster has had
   uint64_t retired_authorities = 0;
   trust::RootKeys root;

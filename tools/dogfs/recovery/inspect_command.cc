@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 struct Inspected {
   chunk::Footer footer;
   std::vector<uint64_t> damaged;  // numbers of cells whose bytes are wrong
-  bool misplaced = false;         // its name is another shard's
+  bool misplaced = false;         // the file has the name of another shard
 
   std::string verdict() const {
     if (misplaced) return "misplaced";

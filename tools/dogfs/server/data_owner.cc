@@ -37,7 +37,7 @@ std::string owned_by_another(const fs::path& directory) {
   std::error_code error;
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error)) {
-    if (entry->path().filename() == "lost+found") continue;  // of the file system
+    if (entry->path().filename() == "lost+found") continue;  // belongs to the file system
     if (const auto owner = barring_owner(entry->path())) return text(entry->path(), *owner);
   }
   return "";

@@ -22,7 +22,7 @@ struct ServerConfig {
   ClusterId cluster;
   Address listen;
   std::string data_directory;
-  std::vector<std::string> more_directories;       // of a chunk server with several disks
+  std::vector<std::string> more_directories;       // the further disks of a chunk server
   std::optional<uint64_t> scrub_bytes_per_second;  // of each disk; 0: no scrub
   LogLevel log_level = LogLevel::kInfo;
   std::string audit_log;   // path; empty: there is none

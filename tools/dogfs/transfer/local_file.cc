@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr int64_t kNanoseconds = 1'000'000'000;  // of a second
+constexpr int64_t kNanoseconds = 1'000'000'000;  // per second
 
 // The inherited descriptor that a path stands for: "-", /dev/stdout, /dev/fd/3, or a link to such a
 // one, if a regular file is behind it. That must not be replaced, since others write to it, too.

@@ -29,7 +29,7 @@ struct FileCopy {
   std::string local;
   std::string path;              // in the cluster
   uint64_t bytes = 0;            // the file's size when it was last listed
-  CarriedAttributes attributes;  // of the file in the cluster, for a get
+  CarriedAttributes attributes;  // for a get: the attributes of the file in the cluster
   bool in_tree = false;          // found by a walk, so a link at `local` is not written through
   std::string target = {};  // not empty: a symbolic link is copied, with the time of `attributes`
 };

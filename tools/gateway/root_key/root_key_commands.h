@@ -11,7 +11,7 @@ namespace dogfs::tool {
 struct RootKeyOptions {
   std::string cluster;
   std::string root_key;
-  std::string file;  // of the new key
+  std::string file;  // the file of the new root key
   std::string recovery_file;
   std::string data;  // the directory of a metadata server
   bool lost = false;
