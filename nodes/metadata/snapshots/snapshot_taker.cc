@@ -25,9 +25,9 @@ Task<> propose_tree_snapshot(MetadataGroup& group, metadata::CreateTreeSnapshot 
 }
 
 Result<void> check_snapshot_reserve(const metadata::Tables& root, metadata::SnapshotOrigin origin) {
-  const auto count = std::ranges::count_if(root.snapshots().records, [](const auto& numbered) {
-    return static_cast<bool>(numbered.second.directory);
-  });
+  const auto count = std::ranges::count_if(
+      root.local().snapshots().records,
+      [](const auto& numbered) { return static_cast<bool>(numbered.second.directory); });
   if (std::cmp_less(count, metadata::snapshot_limit(origin))) return {};
   return fail(Code::kTooLarge,
               "the cluster has {} snapshots, and the rest of its {} are reserved for backups{}; {}",
