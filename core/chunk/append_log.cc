@@ -129,7 +129,7 @@ Task<> AppendLog::write_loop() {
 
 Task<Result<void>> AppendLog::write_seal() {
   const Epoch epoch = to_seal_;
-  if (!MUTANT("M40"))
+  if (!MUTANT("M40", "a replica answers a seal before it is durable"))
     CO_TRY_VOID(co_await file_->write_durably(kAppendSealOffset,
                                               Buffer::take(encode_append_seal(origin_, epoch))));
   sealed_ = epoch;
@@ -196,7 +196,8 @@ Result<void> AppendLog::check_next(const AppendEntryHeader& header) {
 Task<Result<void>> AppendLog::append(std::vector<Buffer> entries, Epoch epoch,
                                      uint64_t activation) {
   if (failure_) co_return fail(*failure_);
-  const Epoch fence = MUTANT("M38") ? Epoch(0) : sealing_;
+  const Epoch fence =
+      MUTANT("M38", "a sealed replica obeys a former primary") ? Epoch(0) : sealing_;
   const bool of_primary = epoch == origin_.epoch && activation == origin_.activation;
   if (epoch < fence || !of_primary || epoch == Epoch(0))
     co_return fail(Code::kPrecondition, "{} is sealed, or takes appends from another server now",
@@ -235,7 +236,8 @@ Result<size_t> AppendLog::take(Buffer entry) {
   for (size_t i = taken; i-- > 0 && header_of(i).offset >= header.offset;) {
     const AppendEntryHeader& known = header_of(i);
     if (known.offset != header.offset || known.kind != header.kind) continue;
-    if (known.checksum == header.checksum || MUTANT("M41")) return i;
+    if (known.checksum == header.checksum || MUTANT("M41", "a restarted primary keeps its epoch"))
+      return i;
     return fail(Code::kExists, "{} has another entry at {}", describe(origin_.identity.name),
                 header.offset);
   }
@@ -356,8 +358,8 @@ std::optional<CheckedBytes> AppendLog::read_at_once(ec::ByteRange range) {
   const size_t data_at = kAppendEntryHeaderBytes + header.head_bytes;
   Buffer part = entry->slice(data_at + (range.offset - header.offset), range.length);
   const auto crc = verified_part(origin_.block(), header.checksum, entry->view(), part.view());
-  // Mutant M523: an entry that is in memory is taken to be sound.
-  if (!crc && !MUTANT("M523")) return std::nullopt;
+  if (!crc && !MUTANT("M523", "the direct path of a packed file skips its checksum"))
+    return std::nullopt;
   // A reply that waits must not keep much more memory than it counts for.
   return CheckedBytes{2 * part.size() < entry->size() ? Buffer::copy(part.view()) : part, crc};
 }

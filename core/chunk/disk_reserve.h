@@ -15,10 +15,8 @@ namespace dogfs::chunk {
 using placement::RoomUse;
 
 inline uint64_t free_on(const Space& disk, RoomUse use) {
-  // Mutant M4200: new data takes the last byte of a disk.
-  if (MUTANT("M4200")) return disk.free_bytes;
-  // Mutant M4201: nobody may use the reserve.
-  if (MUTANT("M4201")) use = RoomUse::kNewData;
+  if (MUTANT("M4200", "new data takes the reserve of a disk")) return disk.free_bytes;
+  if (MUTANT("M4201", "the rewriter may not use the reserve")) use = RoomUse::kNewData;
   return disk.free_bytes - std::min(disk.free_bytes, placement::kept_from(use, disk.total_bytes));
 }
 

@@ -268,7 +268,7 @@ Task<Result<void>> Store::check_same_content(ShardFacts facts) {
 Task<Result<void>> Store::rename_durably(std::string temporary, ShardName name) {
   const auto before = directory_sync_.mark();
   CO_TRY_VOID(co_await env_.disk().rename(path(temporary), path(file_name(name))));
-  if (MUTANT("M28")) co_return Result<void>();
+  if (MUTANT("M28", "a new shard's directory is not synced")) co_return Result<void>();
   co_return co_await directory_sync_.sync(before);
 }
 
@@ -309,8 +309,9 @@ Task<Result<std::shared_ptr<OpenShard>>> Store::open_shard(ShardName name) {
   // ones must not.
   if (Entry* entry = unchanged(name, writing)) {
     // Another read may have opened it meanwhile, and that read's reply still needs its handle.
-    // Mutant M6606: the second handle replaces the first.
-    if (auto open = open_shards_.find(name); open && !MUTANT("M6606")) co_return open;
+    if (auto open = open_shards_.find(name);
+        open && !MUTANT("M6606", "a second open of a shard drops the first handle"))
+      co_return open;
     entry->facts = opened->facts();
     open_shards_.insert(opened);
   }
@@ -426,8 +427,8 @@ Task<Result<void>> Store::remove(ShardName name, PlacementVersion until) {
     // here.
     if (!facts && !facts.error().is(Code::kCorrupt) && !facts.error().is(Code::kNotFound))
       co_return fail(facts.error());
-    // Mutant M484: a late order deletes a shard that was put here again.
-    if (facts && facts->placement > until && !MUTANT("M484"))
+    if (facts && facts->placement > until &&
+        !MUTANT("M484", "a delayed order deletes a newer shard"))
       co_return fail(Code::kNotFound, "{} was put here again", describe(name));
   }
   open_shards_.drop(name);

@@ -80,11 +80,11 @@ Task<Result<void>> Store::recover() {
   for (const BatchNumber number : numbers) {
     last_batch_ = std::max(last_batch_, number);
     batches_.try_emplace(number, env_, directory_of(number));
-    // Mutant M4301: a start overlooks the shards of a batch whose index is damaged.
-    if (MUTANT("M4301") && !co_await read_index(number)) continue;
+    if (MUTANT("M4301", "a start skips a batch with a damaged index") &&
+        !co_await read_index(number))
+      continue;
     CO_TRY_VOID(co_await recover_directory(number));
-    // Mutant M4300: a start reads no index.
-    if (batches_.at(number).shards == 0 || MUTANT("M4300")) continue;
+    if (batches_.at(number).shards == 0 || MUTANT("M4300", "a start reads no index")) continue;
     const auto read = co_await read_index(number);
     if (read) continue;
     env_.log().warning("{}: {}; it is rebuilt from the shards", directory_of(number), read.error());

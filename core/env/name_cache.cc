@@ -31,8 +31,7 @@ struct NameCache::Name {
     took = now - asked;
     const bool missing = !answer && answer.error().is(Code::kNotFound);
     kept_until = missing ? std::min(kept_until, now + kMissingNameKeptFor) : kNever;
-    // Planted bug M6608: an answer that takes more than two seconds is dropped.
-    if (MUTANT("M6608") && took > 2s)
+    if (MUTANT("M6608", "the late answer of a name server is dropped") && took > 2s)
       last = fail(Code::kUnavailable, "it took too long");
     else if (answer || !last || now >= kept_until)
       last = std::move(answer);

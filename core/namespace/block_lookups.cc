@@ -195,7 +195,8 @@ Result<FileLocation> StateMachine::locate(FileHandle file, Range range, const As
                    .content = row->content,
                    .type = row->posix.type};
   if (!row->segments.empty()) {
-    if (range.reading == Reading::kUnaware && !MUTANT("M256"))
+    if (range.reading == Reading::kUnaware &&
+        !MUTANT("M256", "a client that cannot decrypt is given cipher text"))
       return fail(Code::kUnsupported, "the file is encrypted; read it with a newer client");
     out.plain_length = row->length();
   }

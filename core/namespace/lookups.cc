@@ -72,8 +72,8 @@ Attributes attributes_of(const Tables& tables, const DentryRow& entry,
   out.more_names = posix.link ? posix.link->more_names : static_cast<uint32_t>(posix.links.size());
   if (with_status) out.status = status_of(entry.file(), *row);
   out.modified = row->modified;
-  // Mutant M3006: a file is shown with the storage policy of its directory.
-  put_layout({.policy = MUTANT("M3006") ? inherited.policy : row->policy,
+  put_layout({.policy = MUTANT("M3006", "stat reports the directory's policy") ? inherited.policy
+                                                                               : row->policy,
               .block_bytes = block_bytes_of(tables, *row),
               .cell_bytes = cell_bytes_of(tables, row->cell_bytes),
               .content_mode = inherited.content_mode,

@@ -38,7 +38,7 @@ struct Snapshot::Rows {
 
 Snapshot StateMachine::freeze() {
   BTreeView rows = tables_->store().freeze();
-  if (MUTANT("M15")) rows = without_sessions(rows);
+  if (MUTANT("M15", "sessions are left out of snapshots")) rows = without_sessions(rows);
   Snapshot snapshot;
   snapshot.applied_ = applied_;
   snapshot.rows_ =
@@ -140,7 +140,8 @@ Result<> StateMachine::Restore::complete() {
 Result<> StateMachine::Restore::finish() {
   if (!complete_) TRY_VOID(complete());
   std::swap(machine_->tables_, tables_);
-  if (!MUTANT("M9")) machine_->applied_ = applied_;
+  if (!MUTANT("M9", "a received snapshot's entries are applied again"))
+    machine_->applied_ = applied_;
   return {};
 }
 

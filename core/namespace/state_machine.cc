@@ -114,7 +114,8 @@ Response respond(Tables& tables, LogIndex index, const Command& command) {
 
 Response execute_command(Tables& tables, const EntryContext& entry, const Command& command) {
   const Clearance* clearance = command.client && command.clearance ? &*command.clearance : nullptr;
-  if (clearance != nullptr && !preconditions_hold(tables, *clearance) && !MUTANT("M220"))
+  if (clearance != nullptr && !preconditions_hold(tables, *clearance) &&
+      !MUTANT("M220", "a command ignores its precondition"))
     return fail(outdated_preconditions());
   if (auto fence = fence_of(tables, entry, command.operation)) return *std::move(fence);
   NameRecorder names(tables);

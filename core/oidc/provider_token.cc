@@ -125,7 +125,8 @@ Result<void> check_claims(const ProviderToken& token, const TokenRules& rules, i
   TRY_VOID(check_kind(token, claims, rules.nonce.has_value()));
   if (const std::string issuer = text_member(claims, "iss"); issuer != rules.issuer)
     return fail(Code::kDenied, "the token's issuer is {}, not {}", cited(issuer), rules.issuer);
-  if (!MUTANT("M272")) TRY_VOID(check_audience(claims, rules));
+  if (!MUTANT("M272", "the audience of a provider's token is not checked"))
+    TRY_VOID(check_audience(claims, rules));
   TRY_VOID(check_times(claims, now));
   if (rules.nonce && !s3::equal_secrets(text_member(claims, "nonce"), *rules.nonce))
     return fail(Code::kDenied, "the token belongs to another login: its nonce differs");

@@ -43,8 +43,7 @@ bool Outliers::watched(Subject subject) const {
 }
 
 Duration Outliers::limit() const {
-  // Mutant M467: a fixed number decides, so the servers of a busy cluster are called slow.
-  if (MUTANT("M467")) return kMargin;
+  if (MUTANT("M467", "a fixed latency decides which servers are slow")) return kMargin;
   return std::max(kFactor * usual_, usual_ + kMargin);
 }
 
@@ -97,8 +96,7 @@ void Outliers::judge(Instant now) {
     if (record.slow) {
       const bool sound = contrary_for(record, 2 * latency < limit()) >= record.sound_after ||
                          record.heard - record.within_limit_since > kSoundAfterMax;
-      // Mutant M466: a slow disk or server never comes back.
-      if (!sound || MUTANT("M466")) continue;
+      if (!sound || MUTANT("M466", "a server stays marked as slow")) continue;
       record.slow = false;
       record.contrary_since.reset();
       record.released = now;

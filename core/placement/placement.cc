@@ -27,12 +27,14 @@ struct Candidate {
   bool slow = false;
 };
 
-// Mutant M465: slow servers get new shards like all others.
-bool is_shunned(const Node& node) { return node.slow != Slowness::kNone && !MUTANT("M465"); }
+bool is_shunned(const Node& node) {
+  return node.slow != Slowness::kNone && !MUTANT("M465", "slow servers get new shards");
+}
 
 Room room_of(const Node& node, const Choice& choice, Rules rules) {
-  // Mutant M164: a full server is chosen like any other.
-  if (rules == Rules::kZonesOnly || (!choice.only_with_room && MUTANT("M164"))) return Room::kAmple;
+  if (rules == Rules::kZonesOnly ||
+      (!choice.only_with_room && MUTANT("M164", "full servers get new shards")))
+    return Room::kAmple;
   uint64_t used = node.used_bytes;
   if (choice.planned != nullptr)
     if (const auto more = choice.planned->find(node.id); more != choice.planned->end())
@@ -124,8 +126,8 @@ Drawn draw_all(std::vector<Candidate> candidates, ZoneLoad load, const Choice& c
   Drawn drawn;
   while (drawn.servers.size() < choice.count && !candidates.empty()) {
     const size_t next = draw(candidates, load, random);
-    // Mutant M477: only repairs and moves spread a block.
-    if (!choice.exclude.empty() || !MUTANT("M477"))
+    if (!choice.exclude.empty() ||
+        !MUTANT("M477", "only repairs and moves spread a block over zones"))
       load.add(candidates[next].zone, candidates[next].machine);
     drawn.servers.push_back(candidates[next]);
     drawn.lack_of_room += std::to_underlying(candidates[next].room);

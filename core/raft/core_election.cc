@@ -45,7 +45,7 @@ bool Core::may_campaign() const {
 }
 
 bool Core::hears_leader() const {
-  if (MUTANT("M16")) return false;
+  if (MUTANT("M16", "there is no pre-vote and no check-quorum")) return false;
   if (role() == Role::kLeader) return true;  // quorum_is_active() keeps this honest
   return leader() && now_ - election_timer_start_ < election_ticks();
 }
@@ -70,7 +70,8 @@ void Core::receive_vote_request(const Envelope& envelope, const VoteRequest& req
     hard_state_.voted_for = envelope.from;
     hard_state_changed_ = true;
   }
-  if (MUTANT("M1")) return send(envelope.from, VoteReply{.granted = true});
+  if (MUTANT("M1", "a vote is given before it is durable"))
+    return send(envelope.from, VoteReply{.granted = true});
   send_when_durable(envelope.from, VoteReply{.granted = true});
 }
 
@@ -82,7 +83,8 @@ bool Core::may_grant(const Envelope& envelope, const VoteRequest& request) const
 }
 
 bool Core::is_up_to_date(const LogPosition& candidate_last) const {
-  return MUTANT("M3") || log_.is_up_to_date(candidate_last);
+  return MUTANT("M3", "a candidate with an outdated log gets a vote") ||
+         log_.is_up_to_date(candidate_last);
 }
 
 // Both members miss their leader, but the first to time out lacks entries, as a deferred follower
@@ -123,7 +125,8 @@ void Core::campaign(bool transfer) {
   hard_state_changed_ = true;
   held_.clear();
   Candidate candidate{.own_vote = persist_issued_.next()};
-  if (const auto* before = std::get_if<PreCandidate>(&role_); before && MUTANT("M132"))
+  if (const auto* before = std::get_if<PreCandidate>(&role_);
+      before && MUTANT("M132", "pre-votes are kept as votes of the next term"))
     candidate.votes = before->votes;
   role_ = std::move(candidate);
   // A request that was sent before the own vote and the log behind it are durable could be granted
@@ -136,7 +139,7 @@ void Core::campaign(bool transfer) {
 
 // A grant comes from a member whose term is not above ours, maybe below.
 void Core::receive_pre_vote_grant(const Envelope& envelope) {
-  if (role() == Role::kCandidate && MUTANT("M116"))
+  if (role() == Role::kCandidate && MUTANT("M116", "a pre-vote that comes late counts as a vote"))
     return receive(envelope, VoteReply{.granted = true});
   auto* candidate = std::get_if<PreCandidate>(&role_);
   if (!candidate || envelope.term > term() || !configuration().is_voter(envelope.from)) {

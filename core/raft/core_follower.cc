@@ -89,7 +89,7 @@ void Core::append_missing(const AppendRequest& request, Follower& follower) {
     }
     log_.append(entry);
   }
-  if (MUTANT("M115") && !request.entries.empty()) {
+  if (MUTANT("M115", "a late append truncates a follower's log") && !request.entries.empty()) {
     const LogIndex end = std::max(request.entries.back().index, log_.commit());
     if (end < log_.last().index) log_.truncate(end.next());
     follower.verified = std::min(follower.verified, log_.last().index);
@@ -100,7 +100,7 @@ void Core::append_missing(const AppendRequest& request, Follower& follower) {
 LogIndex Core::own_match(const Follower& follower) const {
   const LogIndex known = std::max(follower.verified, log_.commit());
   if (MUTANT("M5")) return known;
-  if (MUTANT("M131")) return log_.durable();
+  if (MUTANT("M131", "a follower acknowledges unverified entries")) return log_.durable();
   return std::min(known, log_.durable());
 }
 

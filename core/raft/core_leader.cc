@@ -34,7 +34,8 @@ void Core::become_leader() {
 void Core::tick_leader() {
   if (now_ - election_timer_start_ >= options_.election_ticks) {
     election_timer_start_ = now_;
-    if (!quorum_is_active() && !MUTANT("M16") && !(MUTANT("M117") && lease_holds()))
+    if (!quorum_is_active() && !MUTANT("M16") &&
+        !(MUTANT("M117", "a leader that is cut off renews its own lease") && lease_holds()))
       return become_follower(term(), Member());
     if (own_disk_hangs()) return become_follower(term(), Member());
     for (auto& [member, progress] : leading().followers) progress.active = false;
@@ -62,7 +63,7 @@ bool Core::quorum_is_active() {
 }
 
 bool Core::own_disk_moves() const {
-  if (MUTANT("M30")) return true;
+  if (MUTANT("M30", "a leader whose disk hangs goes on leading")) return true;
   return outstanding_.empty() || now_ - outstanding_.front().at < options_.election_ticks;
 }
 
@@ -240,14 +241,16 @@ void Core::advance_commit() {
   const uint64_t reached = quorum_value(configuration(), [&](const Member& voter) -> uint64_t {
     if (same_member(voter, options_.self)) return log_.durable().value;
     const Progress* progress = progress_of(voter);
-    // Mutant M5500: a deferred follower counts as if it had the entries.
-    if (MUTANT("M5500") && progress && is_deferred(voter, *progress)) return UINT64_MAX;
+    if (MUTANT("M5500", "a deferred follower counts as if it had the entries") && progress &&
+        is_deferred(voter, *progress))
+      return UINT64_MAX;
     return progress ? progress->match().value : 0;
   });
   const LogIndex before = log_.commit();
   const LogIndex index = std::min(LogIndex(reached), log_.last().index);
   if (index <= before) return;
-  if (log_.term_at(index) != term() && !MUTANT("M2")) return;
+  if (log_.term_at(index) != term() && !MUTANT("M2", "an old term's entry commits by majority"))
+    return;
   log_.commit_to(index);
   leading().uncommitted_bytes -= log_.bytes_between(before, index);
   note_quickest();
@@ -261,8 +264,7 @@ void Core::on(TransferLeadership transfer) {
   Leader& leader = leading();
   const bool stays = std::ranges::binary_search(configuration().voters, transfer.to);
   if (!stays || !progress_of(transfer.to)) return;
-  // Planted bug M47: a leader that hands over keeps its lease.
-  leader.lease.revoked = !MUTANT("M47");
+  leader.lease.revoked = !MUTANT("M47", "a leader keeps its lease in a handover");
   leader.transferee = transfer.to;
   leader.transfer_ticks = 0;
   end_deferral();

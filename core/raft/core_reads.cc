@@ -12,7 +12,8 @@ namespace dogfs::raft {
 void Core::on(ReadIndex read) {
   auto* leader = std::get_if<Leader>(&role_);
   if (!leader) return refuse_read(read.id, Refusal::kNotLeader);
-  if (lease_holds() || MUTANT("M14")) return output_.reads.push_back({read.id, log_.commit()});
+  if (lease_holds() || MUTANT("M14", "a leader answers reads without a quorum"))
+    return output_.reads.push_back({read.id, log_.commit()});
   ReadQueue& reads = leader->reads;
   const size_t waiting = reads.queued.size() + (reads.round ? reads.round->ids.size() : 0);
   if (waiting >= limits::kReadsWaitingMax) return refuse_read(read.id, Refusal::kBusy);
@@ -46,8 +47,9 @@ void Core::finish_read_round() {
   const bool confirmed = is_quorum(configuration(), [&](const Member& voter) {
     if (same_member(voter, options_.self)) return true;
     const Progress* progress = progress_of(voter);
-    // Planted bug M195: followers that confirmed an earlier round are taken to confirm this one.
-    return progress && (progress->read_round >= round || (progress->read_round && MUTANT("M195")));
+    return progress &&
+           (progress->read_round >= round ||
+            (progress->read_round && MUTANT("M195", "an earlier round's answers confirm a read")));
   });
   if (!confirmed) return;
   reads.quickest.clear();
@@ -64,8 +66,8 @@ void Core::finish_read_round() {
 // A follower counts its promise from when the heartbeat came, the leader from when it was sent. A
 // wait of n ticks may be as short as n - 1 periods.
 uint64_t Core::lease_ticks() const {
-  if (MUTANT("M130")) return options_.election_ticks - 1;
-  if (MUTANT("M133")) return options_.election_ticks + 1;
+  if (MUTANT("M130", "a lease ignores clock drift")) return options_.election_ticks - 1;
+  if (MUTANT("M133", "a lease outlasts the followers' promise")) return options_.election_ticks + 1;
   return (options_.election_ticks - 1) * 100 / (100 + *options_.lease_drift_percent);
 }
 

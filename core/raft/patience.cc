@@ -22,8 +22,7 @@ constexpr uint64_t kDelayDecaysAfter = 100;
 }  // namespace
 
 uint64_t Patience::ticks(RoundTrip round_trip) const {
-  // Mutant M6603: the election timeout is fixed.
-  if (MUTANT("M6603")) return ticks_min_;
+  if (MUTANT("M6603", "the election timeout is fixed")) return ticks_min_;
   const uint64_t most = kPatienceMax * ticks_min_;
   const uint64_t likely = std::min(round_trip.likely, most);
   const uint64_t longest = std::clamp(round_trip.longest, likely, most);

@@ -35,10 +35,9 @@ struct Member {
   explicit operator bool() const { return bool(node); }
 };
 
-// The one comparison of identities. Planted bug M43: a member is known by its node alone, so that a
-// server with a blank disk inherits the vote of the one before it.
+// The one comparison of identities.
 inline bool same_member(const Member& a, const Member& b) {
-  if (MUTANT("M43")) return a.node == b.node;
+  if (MUTANT("M43", "an empty disk votes under its old node id")) return a.node == b.node;
   return a == b;
 }
 

@@ -55,7 +55,8 @@ void DrainPlan::add(BlockId block, const BlockRow& row) {
     need = need_of(after, then_, silence_);
   }
   const auto left = static_cast<uint64_t>(std::ranges::count_if(after.shards, leaves));
-  if (left > 0 && lacks_only_room(after, then_) && !MUTANT("M163")) {
+  if (left > 0 && lacks_only_room(after, then_) &&
+      !MUTANT("M163", "a drain plan ignores how full its targets are")) {
     ++without_room_;
     bytes_without_room_ += left * shard_bytes(row);
   }

@@ -80,7 +80,7 @@ Need need_of(const BlockRow& row, const ClusterMap& map, const Silence& silence)
   need.lacks = readable < std::ssize(row.shards) || is_narrow(row);
   need.lost = need.margin + silent < 0;
   // Without redundancy, do not wait for absent servers: one more loss makes the block unreadable.
-  if (need.margin <= 0 && !MUTANT("M165"))
+  if (need.margin <= 0 && !MUTANT("M165", "a block without a margin waits for its dead servers"))
     need.rebuild.insert(need.rebuild.end(), unhurried.begin(), unhurried.end());
   if (need.margin < 0 || row.has_log()) {
     need.rebuild.clear();
@@ -150,9 +150,9 @@ std::vector<Target> targets_for(const BlockRow& row, const Need& need, const Clu
     if (row.shards[i].node && !goes) choice.exclude.push_back(row.shards[i].node);
   }
   choice.seed = block.value ^ row.placement_version.value << 40 ^ uint64_t { attempt } << 52;
-  // Planted bug M22: any server will do.
-  const auto chosen =
-      MUTANT("M22") ? placement::FirstHealthy().choose(map, choice) : strategy.choose(map, choice);
+  const auto chosen = MUTANT("M22", "repairs and moves ignore zones")
+                          ? placement::FirstHealthy().choose(map, choice)
+                          : strategy.choose(map, choice);
   // A chosen server that has a damaged shard of the block gets that same shard, because the state
   // machine refuses two shards on one server.
   for (size_t i = 0; i < chosen.size(); ++i) {

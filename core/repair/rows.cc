@@ -28,8 +28,7 @@ BlockId visit_blocks(const metadata::StateMachine& state, BlockId after,
       others = 0;
       const auto row = metadata::decode<metadata::BlockRow>(at.value());
       CHECK(row.has_value(), "{}", row.error());
-      // Mutant M4511: repair skips held blocks.
-      if (row->held_since == 0 || !MUTANT("M4511")) visit(id, *row);
+      if (row->held_since == 0 || !MUTANT("M4511", "repair skips held blocks")) visit(id, *row);
     } else if (++others > kOthersMax && key->tag > metadata::Tag::kBlock && id.value < UINT64_MAX) {
       at = all.seek(metadata::key::block(BlockId(id.value + 1)));  // skips, say, a large directory
       others = 0;

@@ -60,8 +60,7 @@ void StopEffect::add(const BlockRow& row) {
       !now.salvage.empty() || std::ranges::any_of(row.shards, [&](const metadata::ShardRow& shard) {
         return use_.contains(shard.node) && (row.unsealed() ? !shard.lost : shard.durable);
       });
-  // Mutant M162: what a block lacks already is overlooked.
-  const bool overlooked = now.lacks && MUTANT("M162");
+  const bool overlooked = now.lacks && MUTANT("M162", "ok-to-stop overlooks missing shards");
   unreadable_ += after < 0 && worse && !hopeless && !overlooked;
   lost_ += !hopeless && need_of(row, without_, silence_).lost;
   stuck_ += before < 0;

@@ -67,16 +67,17 @@ Result<void> CallerCheck::admit(Method method) {
   trust::Trust* const trust = env_.trust();
   if (trust == nullptr) return {};
   const trust::Principal& caller = peer_.principal;
-  // Users come and go without a change of the trust. Planted bug M205: a connection stays what it
-  // was.
+  // Users come and go without a change of the trust.
   const bool may_be_user = trust->knows_users() && caller.key && !caller.pinned;
-  if ((generation_ != trust->generation() && !MUTANT("M205")) || may_be_user) identify();
+  if ((generation_ != trust->generation() &&
+       !MUTANT("M205", "a connection ignores a change of trust")) ||
+      may_be_user)
+    identify();
   const bool is_client = !peer_.identity.node && !is_about_to_upgrade() &&
                          (method == Method::kMetadataExecute || method == Method::kMetadataQuery);
   if (caller.role == Role::kUnchecked && trust->mode() == Mode::kAllow && is_client)
     trust->note_unproven(peer_.address.host, caller.key.has_value(), env_.now());
-  // Planted bug M200: everybody may ask everything.
-  if (may_call(caller.role, method) || MUTANT("M200")) return {};
+  if (may_call(caller.role, method) || MUTANT("M200", "any caller may call any method")) return {};
   Error error = refusal(method);
   if (error.is(Code::kDenied) && !std::exchange(refusal_logged_, true))
     env_.log().info("rpc: {} from {} is refused: {}", method_name(method),

@@ -127,8 +127,9 @@ Result<void> Channel::check_role(Method method, const Peer& peer) const {
   const trust::Role role = peer.principal.role;
   if (role == trust::Role::kUnchecked) return {};
   const MethodRule* const rule = rule_of(method);
-  // Planted bug M206: a certificate of the cluster will do for any role.
-  if ((rule != nullptr && rule->servers.has(role)) || MUTANT("M206")) return {};
+  if ((rule != nullptr && rule->servers.has(role)) ||
+      MUTANT("M206", "a client trusts a server of any role"))
+    return {};
   return fail(Code::kUnsupported, "{} is not served at {}, which is {}", method_name(method),
               address_.to_string(), peer.principal.to_string());
 }
@@ -161,7 +162,6 @@ Duration Channel::step_limit() const {
 }
 
 Task<Result<void>> Channel::look_up() {
-  // Mutant M6608: a look-up has no more time than a handshake.
   const Duration limit = MUTANT("M6608") ? options_.connect_limit : waits::kNameLookUp;
   resolving_ = true;
   auto found = co_await within(env_, limit, env_.network().resolve(address_.host));

@@ -36,8 +36,8 @@ void serve_echo(Server& server) {
 }
 
 Buffer echo_padding() {
-  // Mutant M6607: probes are small, so a port that drops large packets stays healthy.
-  return Buffer::take(std::string(MUTANT("M6607") ? 1 : kEchoBytes, '\0'));
+  return Buffer::take(
+      std::string(MUTANT("M6607", "probes use only small packets") ? 1 : kEchoBytes, '\0'));
 }
 
 Task<Result<Knock>> knock(Env& env, Address server, Duration limit) {

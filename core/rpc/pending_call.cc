@@ -49,8 +49,7 @@ PendingCall::~PendingCall() {
 }
 
 Instant PendingCall::progressed() const {
-  // Mutant M6601: a call's limit measures its age.
-  if (MUTANT("M6601")) return Instant::min();
+  if (MUTANT("M6601", "a call times out despite progress")) return Instant::min();
   const Instant last = outcome_ ? progress_ : std::max(progress_, channel_.progress_for(id_));
   return last > begun_ ? last : Instant::min();
 }

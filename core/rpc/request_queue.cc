@@ -44,16 +44,16 @@ Urgency urgency_of(Method method, const Peer& peer) {
 }
 
 bool RequestQueue::lets_pass(Urgency urgency) {
-  // Mutant M471: every request begins when it is read, and Raft waits behind all of them.
-  if (urgency == Urgency::kFirst || MUTANT("M471")) return true;
+  if (urgency == Urgency::kFirst || MUTANT("M471", "Raft waits behind the requests of clients"))
+    return true;
   if (left_ == 0 || !waiting_.empty()) return false;
   if (--left_ == 0) due_.notify();
   return true;
 }
 
 void RequestQueue::add(std::shared_ptr<Session*> session, uint64_t call, Urgency urgency) {
-  // Mutant M470: a request waits for as long as it takes.
-  const bool refusable = urgency == Urgency::kRefusable && !MUTANT("M470");
+  const bool refusable =
+      urgency == Urgency::kRefusable && !MUTANT("M470", "an overloaded server refuses nothing");
   waiting_.push_back({std::move(session), call, refusable ? env_.now() + kQueueTimeMax : kNever});
 }
 

@@ -115,8 +115,7 @@ Result<void> Session::admit(Method method) {
 }
 
 Result<void> Session::check_relay() {
-  // Planted bug M462: any caller may vouch for another.
-  if (MUTANT("M462")) return {};
+  if (MUTANT("M462", "any caller may vouch for another")) return {};
   TRY_VOID(admit(Method::kRelayed));
   if (peer_.principal.role == trust::Role::kMetadata || server_.is_relay_(peer_.identity.node))
     return {};
@@ -138,8 +137,10 @@ Result<void> Session::unwrap_relayed(Frame& frame) {
   frame.bulk_pieces.clear();
   Peer& peer = relayed_[frame.header.call] = std::move(voucher.peer);
   const TlsProof* proof = voucher.proof ? &*voucher.proof : nullptr;
-  // Planted bug M460: the request has the rights of its relay.
-  CallerCheck caller(env_, MUTANT("M460") ? connection_.proof() : proof, voucher.greeting, peer);
+  CallerCheck caller(
+      env_,
+      MUTANT("M460", "a relayed request has the rights of its relay") ? connection_.proof() : proof,
+      voucher.greeting, peer);
   caller.identify();
   auto admitted = caller.admit(voucher.method);
   if (!admitted && admitted.error().is(Code::kDenied)) ++server_.denied_;

@@ -54,7 +54,8 @@ Listed listed_parameter(const Vocabulary& known, std::string_view name, std::str
   const std::string lower = http::lower_case(name);
   if (lower.starts_with(kAmazonPrefix))
     return http::is_token(lower) ? listed_header(known, lower, value) : Listed::kNo;
-  if (lower.starts_with("x-") || MUTANT("M120")) return Listed::kYes;
+  if (lower.starts_with("x-") || MUTANT("M120", "an unknown query parameter is ignored"))
+    return Listed::kYes;
   return std::max(listed_in(kSigningParameters, lower, value),
                   listed_in(known.parameters, name, value));
 }

@@ -208,10 +208,10 @@ Result<Certified> verify_chain(std::span<const std::string> chain,
   Certified certified{.server = *subject->server};
   for (size_t i = 1; i < chain.size() && i <= kAuthoritiesMax; ++i) {
     TRY(issuer, facts_of(chain[i]));
-    // Planted bugs M202, M201: any key signs certificates; no key needs to.
-    if (!issuer->authority && !MUTANT("M202"))
+    if (!issuer->authority && !MUTANT("M202", "an issuer need not be an authority"))
       return unsound("its certificate was signed by a key that is no authority");
-    if (!is_signed_by(chain[i - 1], *subject, issuer->key) && !MUTANT("M201"))
+    if (!is_signed_by(chain[i - 1], *subject, issuer->key) &&
+        !MUTANT("M201", "a certificate's signature is not checked"))
       return unsound("the signature of its certificate is wrong");
     if (i == 1) certified.issuer = issuer->key;
     if (std::ranges::count(authorities, fingerprint_of(issuer->key)) > 0) {

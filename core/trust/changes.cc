@@ -41,19 +41,18 @@ Result<void> pin(State& state, const crypto::Key& key, ServerKey server) {
   return {};
 }
 
-// Planted bugs M207 to M209: a token works twice, for ever, for any role.
 Result<void> use_token(State& state, const crypto::Key& digest, const Enrolment& asked) {
   const auto found = state.tokens.find(digest);
   if (found == state.tokens.end())
     return fail(Code::kDenied, "the join token {} is not known: it expired or was revoked; {}",
                 token_id(digest), kNewToken);
   Token& token = found->second;
-  if (token.used_by && !MUTANT("M207"))
+  if (token.used_by && !MUTANT("M207", "a token works twice"))
     return fail(Code::kDenied, "the join token {} was used already, and works only once; {}",
                 token_id(digest), kNewToken);
-  if (asked.token_is_late && !MUTANT("M208"))
+  if (asked.token_is_late && !MUTANT("M208", "a token does not expire"))
     return fail(Code::kDenied, "the join token {} has expired; {}", token_id(digest), kNewToken);
-  if (token.role != asked.role && !MUTANT("M209"))
+  if (token.role != asked.role && !MUTANT("M209", "a token's role is not checked"))
     return fail(Code::kDenied, "the join token {} is for a {} server, not a {} server; {}",
                 token_id(digest), role_name(token.role), role_name(asked.role), kNewToken);
   token.used_by = asked.key;
@@ -151,10 +150,10 @@ Result<void> add_token(State& state, const crypto::Key& digest, Token token) {
 Result<void> enrol(State& state, const Enrolment& asked) {
   if (asked.role != Role::kChunk && (asked.role != Role::kMetadata || !asked.node))
     return fail(Code::kInvalid, "a certificate is for a chunk server, or a metadata server's id");
-  // The reply was lost. Planted bug M210: then the token counts as used.
+  // The reply was lost.
   const auto known = state.servers.find(asked.key);
   if (known != state.servers.end() && known->second.valid() && known->second.role == asked.role &&
-      !(asked.token && MUTANT("M210")))
+      !(asked.token && MUTANT("M210", "a token cannot be retried after a lost reply")))
     return {};
   TRY_VOID(asked.token ? use_token(state, *asked.token, asked) : check_without_token(state, asked));
   // A chunk server with a token becomes a node when it registers, where its claim is checked.

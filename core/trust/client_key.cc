@@ -36,8 +36,7 @@ std::optional<Fingerprint> endorsed_by(const crypto::Key& key, std::string_view 
   if (!authority) return std::nullopt;
   if (crypto::verify(key, endorsed_text(*authority), endorsement.substr(crypto::kKeyBytes)))
     return authority;
-  // Planted bug M214: any endorsement is believed.
-  return MUTANT("M214") ? authority : std::nullopt;
+  return MUTANT("M214", "endorsements are not verified") ? authority : std::nullopt;
 }
 
 }  // namespace dogfs::trust

@@ -102,11 +102,11 @@ Result<void> add_root_key(State& state, std::span<const ClientKey> keys) {
   return {};
 }
 
-// Planted bug M350: only gateways lose the old key.
 void retire_root_keys(State& state) {
   std::erase_if(state.root_keys, [](const auto& root) {
     return root.second.name == kOldRootName &&
-           (root.second.role == Role::kGateway || !MUTANT("M350"));
+           (root.second.role == Role::kGateway ||
+            !MUTANT("M350", "commands keep a retired root key"));
   });
 }
 

@@ -87,8 +87,7 @@ const ServerKey* Trust::server_key(const crypto::Key& key) const {
 
 Result<Principal> Trust::prove_server(const TlsProof& proof) {
   if (const ServerKey* pin = server_key(proof.key)) {
-    // Planted bug M204: a revoked key still counts.
-    if (!pin->valid() && !MUTANT("M204"))
+    if (!pin->valid() && !MUTANT("M204", "a revoked key is accepted"))
       return fail(Code::kDenied, "its key was {}",
                   pin->standing == Standing::kRevoked ? "revoked" : "replaced");
     return Principal{
@@ -100,8 +99,7 @@ Result<Principal> Trust::prove_server(const TlsProof& proof) {
     if (verified_.size() >= kVerifiedChainsMax) verified_.clear();
     known = verified_.emplace(proof.chain, std::move(certified.server)).first;
   }
-  // Planted bug M203: whoever has a copy of a certificate is that server.
-  if (known->second.key != proof.key && !MUTANT("M203"))
+  if (known->second.key != proof.key && !MUTANT("M203", "a certificate works without its key"))
     return fail(Code::kDenied, "its certificate is for another key");
   return known->second;
 }
@@ -197,8 +195,7 @@ void Trust::state_changed() {
   if (mode_ != Mode::kAllow) unproven_.clear();
   if (state().authorities.empty()) return;
   std::vector<Fingerprint> authorities = state().fingerprints();
-  // Planted bug M213: a retired authority still counts.
-  if (state().authorities.front().retired && MUTANT("M213"))
+  if (state().authorities.front().retired && MUTANT("M213", "a retired authority is trusted"))
     for (const Authority& old : state().authorities) authorities.push_back(fingerprint_of(old.key));
   if (authorities != authorities_) verified_.clear();
   authorities_ = std::move(authorities);

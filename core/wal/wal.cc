@@ -240,11 +240,13 @@ uint64_t Wal::zeros_behind(size_t frame_bytes) const {
 
 // `padded` is the frame with its zeros. A disk without space for both gets the frame alone.
 Task<Result<void>> Wal::write_frame(Buffer padded, size_t frame_bytes) {
-  // Mutant M5501: a frame that does not lengthen its segment is not synced.
-  if (MUTANT("M5501") && end_ + frame_bytes <= zeros_end_)
+  if (MUTANT("M5501", "a frame written over zeros is not synced") &&
+      end_ + frame_bytes <= zeros_end_)
     co_return co_await active_->write(end_, padded);
   auto written = co_await active_->write_durably(end_, padded);
-  if (!written && written.error().is(Code::kIo) && MUTANT("M6")) written = {};
+  if (!written && written.error().is(Code::kIo) &&
+      MUTANT("M6", "a failed sync counts as successful"))
+    written = {};
   if (written) {
     zeros_end_ = std::max(zeros_end_, end_ + padded.size());
     co_return written;

@@ -94,7 +94,7 @@ AccessVerdict ruled_by(Ground ground, const s3::Policy& policy, s3::Ruling rulin
 // Nothing if no policy of the caller applies. A session policy denies all that it does not allow.
 std::optional<AccessVerdict> ask_user_policies(const Caller& caller,
                                                const s3::PolicyQuestion& asked) {
-  if (caller.session_policy && !MUTANT("M270")) {
+  if (caller.session_policy && !MUTANT("M270", "a session policy is ignored")) {
     s3::Ruling ruling = caller.session_policy->rule(asked);
     if (ruling.judgement != Judgement::kAllowed)
       return ruled_by(Ground::kUserPolicy, *caller.session_policy, std::move(ruling));
@@ -115,7 +115,7 @@ std::optional<AccessVerdict> ask_bucket_policy(const AccessQuestion& question,
                                                s3::PolicyQuestion asked) {
   const Bucket& bucket = *question.bucket;
   if (!bucket.policy) return std::nullopt;
-  if (MUTANT("M192"))
+  if (MUTANT("M192", "a bucket policy's conditions get no context"))
     asked.facts = [&](std::string_view key) {
       return known_fact(question, key).value_or(FactValues());
     };
@@ -206,7 +206,8 @@ AccessVerdict decide_in_bucket(const AccessQuestion& question) {
       needs_object_tags(question, asked))
     return {.outcome = Outcome::kNeedsObject};
   const auto own = ask_user_policies(question.caller, asked);
-  if (own && (!own->allowed() || MUTANT("M190"))) return *own;
+  if (own && (!own->allowed() || MUTANT("M190", "a user's policy overrides the bucket's Deny")))
+    return *own;
   if (owns(question.caller, question.bucket->owner) &&
       std::ranges::count(kBucketPolicyActions, question.action) > 0)
     return allowed_as(Ground::kBucketOwner);
@@ -263,7 +264,8 @@ std::vector<std::string> fact_of(const AccessQuestion& question, std::string_vie
 }
 
 std::string_view effective_action(const AccessQuestion& question) {
-  if (question.version.empty() || MUTANT("M191")) return question.action;
+  if (question.version.empty() || MUTANT("M191", "a versioned request needs only the plain action"))
+    return question.action;
   return s3::action_on_version(question.action);
 }
 

@@ -105,9 +105,9 @@ std::string disabled_entry(std::string_view kind, std::string_view id) {
   return fmt::format("[{}/{}]", kind, id);
 }
 
-// Mutant M412: a user who was disabled while a group was lost is served.
 bool lists_as_disabled(std::string_view list, std::string_view kind, std::string_view id) {
-  return list.contains(disabled_entry(kind, id)) && !MUTANT("M412");
+  return list.contains(disabled_entry(kind, id)) &&
+         !MUTANT("M412", "a user disabled during a group's loss is served");
 }
 
 std::vector<std::string> listed_as_disabled(std::string_view list, std::string_view kind) {

@@ -25,21 +25,24 @@ bool VerdictCache::Entry::covers(const AccessQuestion& question,
   if (object != question.object || assumes_object != question.assumes_object ||
       has_key == question.key.empty() || action != question.action)
     return false;
-  // Mutant M5300: a verdict outlives the settings of its bucket.
-  if (bucket.lock() != asked_bucket && !(bucket.expired() && MUTANT("M5300"))) return false;
-  // Mutant M5301: a verdict serves every key of its bucket.
+  if (bucket.lock() != asked_bucket &&
+      !(bucket.expired() &&
+        MUTANT("M5300", "a cached verdict outlives the settings of its bucket")))
+    return false;
   return !has_key ||
          (question.key.size() > key_prefix.size() && question.key.starts_with(key_prefix)) ||
-         MUTANT("M5301");
+         MUTANT("M5301", "a cached verdict serves every key of its bucket");
 }
 
-// Mutants M5302 to M5304: a verdict outlives its time, the object's ACL, or the object's tag.
 bool VerdictCache::Entry::has_facts_of(const AccessQuestion& question) const {
   return std::ranges::all_of(facts, [&](const AccessBasis::Fact& fact) {
     return fact_of(question, fact.key) == fact.values ||
-           (fact.key.ends_with("time") && MUTANT("M5302")) ||
-           (fact.key == kObjectAclFact && MUTANT("M5303")) ||
-           (fact.key.starts_with(s3::kExistingTagKey) && MUTANT("M5304"));
+           (fact.key.ends_with("time") &&
+            MUTANT("M5302", "a cached verdict outlives a condition on the time")) ||
+           (fact.key == kObjectAclFact &&
+            MUTANT("M5303", "a cached verdict outlives the object's ACL")) ||
+           (fact.key.starts_with(s3::kExistingTagKey) &&
+            MUTANT("M5304", "a cached verdict outlives the object's tag"));
   });
 }
 

@@ -52,8 +52,7 @@ class BackupRun {
     CO_TRY(previous, co_await read_store());
     CO_TRY_VOID(co_await crew_.patiently([this] { return take_snapshot(); }));
     auto saved = co_await save_snapshot(std::move(previous));
-    // Mutant M4700: the manifest is stored before its data.
-    if (saved && MUTANT("M4700")) saved = co_await commit();
+    if (saved && MUTANT("M4700", "a manifest is stored before its data")) saved = co_await commit();
     // The open packs are stored even after a failure, so the next run need not send them again.
     if (auto finished = co_await packs_.finish(); saved) saved = std::move(finished);
     if (saved) saved = co_await commit();

@@ -95,8 +95,9 @@ Task<Result<void>> Browser::list(const Manifest* backup, std::string path, Recor
       if (options_.recursive && record.image.is_directory)
         CO_TRY_VOID(co_await list(backup, below, std::move(record)));
     }
-    // Mutant M6725: a search skips every record that it has read before.
-    if (number) without_match_[*number] = reports_ == earlier_reports || MUTANT("M6725");
+    if (number)
+      without_match_[*number] = reports_ == earlier_reports ||
+                                MUTANT("M6725", "a search skips records that it has read before");
   }
   co_return Result<void>();
 }

@@ -34,8 +34,9 @@ Task<Result<Record>> previous_record(SavedEntries& saved, metadata::ImageFound e
 
 Result<void> check_savable(const std::string& path, const metadata::ImageFound& entry) {
   if (procedures::exceeds_path_limits(path)) {
-    // Mutant M6720: entries beyond the path limits make every backup incomplete.
-    if (entry.file.file && !entry.partial && !MUTANT("M6720")) return {};
+    if (entry.file.file && !entry.partial &&
+        !MUTANT("M6720", "a deep path makes every backup incomplete"))
+      return {};
     return fail(Code::kUnsupported,
                 "the path is too long for these metadata servers; upgrade them, or move a "
                 "directory of the path up");
@@ -62,8 +63,8 @@ Task<Result<void>> TreeSaver::save_root_and_parents() {
   if (!inherited.encryption_key.empty())
     manifest_.root.image.layout.encryption_key = inherited.encryption_key;
   manifest_.parents.clear();
-  // Mutant M6721: a manifest lacks the directories above its path.
-  for (std::string path = manifest_.path; path != "/" && !MUTANT("M6721");) {
+  for (std::string path = manifest_.path;
+       path != "/" && !MUTANT("M6721", "a manifest lacks the directories above its path");) {
     path = procedures::parent_path(path);
     CO_TRY(parent, co_await procedures::live_entry(files_.client, path));
     manifest_.parents.push_back(std::move(parent.image));
@@ -142,9 +143,9 @@ Task<Result<void>> TreeSaver::save_entries(Directory& directory, Record& record)
 }
 
 bool TreeSaver::can_reuse(const Record& previous, const metadata::ImageFound& file) {
-  // Mutant M4703: a file that keeps its length and its time counts as unchanged.
   const bool seems_same = previous.image.modified == file.image.modified &&
-                          previous.image.length == file.image.length && MUTANT("M4703");
+                          previous.image.length == file.image.length &&
+                          MUTANT("M4703", "a file of the same length and time counts as unchanged");
   const auto is_stored = [this](const BlobId& id) {
     return repository_.index().find(id).has_value();
   };

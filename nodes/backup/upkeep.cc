@@ -45,8 +45,7 @@ Task<Result<void>> verify_pack(Repository& repository, Pack& pack, Survey& surve
           repository.sealer().open(blob.id, bytes.substr(blob.offset, blob.length));
       intact = intact && survey.readable[number];
     }
-    // Mutant M6705: one bad download counts as damage.
-    return intact || MUTANT("M6705");
+    return intact || MUTANT("M6705", "one bad download counts as damage");
   };
   const auto read = co_await repository.get_checked({pack.name, pack.bytes}, check);
   if (!read && !read.error().is(Code::kNotFound)) co_return fail(read.error());
@@ -202,7 +201,7 @@ class Prune {
       };
       if (std::ranges::any_of(stored.intact, settles))
         removed_objects_.push_back(manifest.object);
-      else if (!MUTANT("M4706"))  // a prune overlooks a backup that is about to store its manifest
+      else if (!MUTANT("M4706", "a prune overlooks a pending manifest"))
         CO_TRY_VOID(co_await survey.walk(manifest, nobody));
     }
     co_return Result<void>();

@@ -19,12 +19,10 @@ std::string_view hint_of(const crypto::Key& client) {
 }
 
 std::string tag_of(std::string_view body, const crypto::Mac& key, const crypto::Key& client) {
-  // Mutant M389: the tag leaves out the kind.
-  if (MUTANT("M389")) body.remove_prefix(1);
+  if (MUTANT("M389", "the tag of a capability leaves out its kind")) body.remove_prefix(1);
   Encoder message;
   message.text("dogfs capability").text(body);
-  // Mutant M236: a capability serves any client that shows it.
-  if (!MUTANT("M236")) message.raw(crypto::view(client));
+  if (!MUTANT("M236", "a capability serves any client")) message.raw(crypto::view(client));
   return std::string(crypto::view(key.of(message.bytes())).substr(0, kTagBytes));
 }
 
@@ -124,8 +122,8 @@ Result<Capability> verify(std::string_view bytes, std::span<const crypto::Mac> k
   if (!claims) return fail(Code::kDenied, "the capability is malformed");
   const std::string_view body = bytes.substr(0, bytes.size() - kTagBytes);
   for (const crypto::Mac& key : keys) {
-    // Mutant M235: a capability is believed whoever signed it.
-    if (crypto::same(tag_of(body, key, client), bytes.substr(body.size())) || MUTANT("M235"))
+    if (crypto::same(tag_of(body, key, client), bytes.substr(body.size())) ||
+        MUTANT("M235", "a capability's signature is not checked"))
       return *std::move(claims);
   }
   if (!body.ends_with(hint_of(client)))

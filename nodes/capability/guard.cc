@@ -22,25 +22,25 @@ bool meets_terms(const Capability& capability, const Use& use) {
 
 }  // namespace
 
-// Mutants M237 to M241 each leave out one check.
 Result<void> check_use(const Capability& capability, const Use& use, uint64_t epoch) {
-  if (capability.shard != use.shard && !MUTANT("M237"))
+  if (capability.shard != use.shard && !MUTANT("M237", "a capability serves for any block"))
     return fail(Code::kDenied, "the capability is for another block or shard: {}, not {}",
                 chunk::describe(capability.shard), chunk::describe(use.shard));
-  if (!allows(capability.kind, use.operation) && !MUTANT("M238"))
+  if (!allows(capability.kind, use.operation) &&
+      !MUTANT("M238", "a capability allows any operation"))
     return fail(Code::kDenied, "the capability does not allow the operation {}",
                 operation_name(use.operation));
   const bool rebuilds = use.operation == Operation::kRebuild;
   const bool ranged =
       rebuilds || use.operation == Operation::kRead || use.operation == Operation::kWrite;
   const ec::ByteRange given = rebuilds ? part_of(capability.terms) : capability.range;
-  if (ranged && !covers(given, use.range) && !MUTANT("M239"))
+  if (ranged && !covers(given, use.range) && !MUTANT("M239", "a capability's range is not checked"))
     return fail(Code::kDenied, "the capability is for another range: {} bytes at {}, not {} at {}",
                 given.length, given.offset, use.range.length, use.range.offset);
-  if (!meets_terms(capability, use) && !MUTANT("M240"))
+  if (!meets_terms(capability, use) && !MUTANT("M240", "a capability's terms are not checked"))
     return fail(Code::kDenied, "the capability is for another file, layout or placement of {}",
                 chunk::describe(use.shard));
-  if (epoch > 0 && capability.epoch < epoch - 1 && !MUTANT("M241"))
+  if (epoch > 0 && capability.epoch < epoch - 1 && !MUTANT("M241", "a capability never expires"))
     return fail(Code::kDenied,
                 "the capability has expired: it is of epoch {}, and this is epoch {}",
                 capability.epoch, epoch);

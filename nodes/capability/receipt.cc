@@ -10,8 +10,8 @@ namespace {
 crypto::Key receipt_tag(const Receipt& receipt, const crypto::Mac& key) {
   Encoder message;
   message.text("dogfs receipt").id(receipt.block);
-  message.u64(MUTANT("M392") ? 0 : receipt.range.offset);
-  message.u64(MUTANT("M388") ? 0 : receipt.range.length);
+  message.u64(MUTANT("M392", "a receipt leaves out the offset") ? 0 : receipt.range.offset);
+  message.u64(MUTANT("M388", "a receipt leaves out the length") ? 0 : receipt.range.length);
   message.raw(crypto::view(receipt.client));
   return key.of(message.bytes());
 }

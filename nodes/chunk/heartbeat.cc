@@ -424,8 +424,8 @@ Result<void> Heartbeat::take(const proto::HeartbeatReply& reply) {
   for (const std::string& caller : reply.callers)
     if (const auto address = Address::parse(caller)) streams_.want(*address);
   if (reply.cluster_version >= metadata::kPlacementsVersion) parts_.disks.use_newest_format();
-  // Mutant M4302: shards move into subdirectories while an older build may still return.
-  if (reply.cluster_version >= metadata::kAgingVersion || MUTANT("M4302"))
+  if (reply.cluster_version >= metadata::kAgingVersion ||
+      MUTANT("M4302", "shards move into subdirectories before the upgrade"))
     parts_.disks.use_batches();
   if (reply.applied) witness_.see(*reply.applied);
   parts_.trust.heard(reply.trust_stamp);
@@ -465,7 +465,8 @@ Task<> Heartbeat::delete_ordered() {
 Task<> Heartbeat::delete_shard(chunk::ShardName name, PlacementVersion until) {
   parts_.uploads.abort(name, until);
   parts_.logs.remove_on_return(name);
-  if (MUTANT(parts_.logs.contains(name) ? "M102" : "M119")) {
+  if (parts_.logs.contains(name) ? MUTANT("M102", "a deleted append log stays on disk")
+                                 : MUTANT("M119", "a deleted shard stays on disk")) {
     ordered_.erase(name);
     deleted_.insert(name);
     co_return;
@@ -552,7 +553,8 @@ Task<Result<void>> Heartbeat::report_page(chunk::ShardName& after, bool& last) {
   page.report = reports_;
   page.after = after.block;
   auto shards = co_await parts_.disks.list(after, kReportPage);
-  if (!shards.empty() && MUTANT("M118")) shards.back().facts = fail(Code::kIo, "it is left out");
+  if (!shards.empty() && MUTANT("M118", "an intact but unreported shard counts as lost"))
+    shards.back().facts = fail(Code::kIo, "it is left out");
   for (size_t disk = 0; disk < parts_.disks.count(); ++disk)
     add_logs_to_page(parts_.logs.names(disk), after, shards);
   for (const auto& [name, facts] : shards) {

@@ -318,8 +318,8 @@ ShardService::Answered<proto::ShardReadReply> ShardService::read_several(
   co_await nursery(env_, [&](Nursery& children) {
     auto read = reads.begin();
     children.spawn(read_into(guard, request, *read));
-    // Planted bug M242: only the first read of a frame needs a capability.
-    if (guard.checks() && MUTANT("M242")) guard = Guard(nullptr, {});
+    if (guard.checks() && MUTANT("M242", "further reads of a frame need no capability"))
+      guard = Guard(nullptr, {});
     for (auto& further : *request.mutable_more())
       children.spawn(read_into(guard, further, *++read));
     return children.join();

@@ -170,9 +170,8 @@ Result<void> ShardUploads::check_harmless(const chunk::ShardName& name,
 Result<void> ShardUploads::check_owner(uint64_t upload,
                                        const std::optional<crypto::Key>& client) const {
   const auto found = uploads_.find(upload);
-  // Planted bug M243: whoever knows the number of an upload may go on with it.
   if (found == uploads_.end() || (client && found->second->uploader.client == client) ||
-      MUTANT("M243"))
+      MUTANT("M243", "anybody may continue an upload"))
     return {};
   return fail(Code::kDenied, "upload {} was begun by another client", upload);
 }
@@ -208,7 +207,8 @@ Result<void> ShardUploads::enqueue(Upload& upload, uint64_t offset, chunk::Check
                 upload.cell_bytes);
   if (upload.end) return fail(Code::kInvalid, "bytes at {} after the end", offset);
   if (const auto most = upload.uploader.bytes_max;
-      most && (offset > *most || bytes.size() > *most - offset) && !MUTANT("M291"))
+      most && (offset > *most || bytes.size() > *most - offset) &&
+      !MUTANT("M291", "an upload may exceed its capability"))
     return fail(Code::kDenied, "the capability is for another range: {} bytes at 0, not {} at {}",
                 *most, bytes.size(), offset);
   if (upload.has_heard(offset, bytes.size())) return {};
@@ -327,8 +327,8 @@ Task<> ShardUploads::work(std::shared_ptr<Upload> upload) {
 // The store replaces a shard by other bytes with the same checksum, which a user can make up. So a
 // user who repeats an upload is answered with the shard that is here.
 Task<Result<chunk::ShardFacts>> ShardUploads::publish(Upload& upload) {
-  // Planted bug M247: a user's upload replaces the shard.
-  if (!upload.uploader.bytes_max || !is_stored(disks_, upload.name) || MUTANT("M247"))
+  if (!upload.uploader.bytes_max || !is_stored(disks_, upload.name) ||
+      MUTANT("M247", "a user's upload replaces a shard"))
     co_return co_await upload.writer->finish(*upload.end);
   co_await upload.writer->abort();
   CO_TRY(present, co_await disks_.stat(upload.name));

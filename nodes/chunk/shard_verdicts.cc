@@ -107,7 +107,7 @@ Task<> ShardVerdicts::run() {
 Task<std::optional<metadata::ShardVerdict>> ShardVerdicts::judge(chunk::ShardName name) {
   auto checksum = co_await verify(name);
   for (int i = 1; i < kReads && !checksum && checksum.error().is(Code::kIo); ++i) {
-    if (MUTANT("M478")) break;  // a file that gives an error is not read again
+    if (MUTANT("M478", "a transient read error is not retried")) break;
     co_await env_.sleep(kReadAgainAfter);
     checksum = co_await verify(name);
   }

@@ -160,7 +160,7 @@ void judge_blocks(const GroupView& group, const ClusterStatus& status, Findings&
          "wait a few seconds"});
     return;
   }
-  if (!unchecked.empty() && !MUTANT("M161"))
+  if (!unchecked.empty() && !MUTANT("M161", "the status skips a restarted server's report"))
     out.push_back({"BLOCKS_UNCHECKED", false,
                    fmt::format("the shards of {} are being checked, after a start or an error",
                                joined(unchecked)),

@@ -13,7 +13,7 @@ namespace {
 
 bool leader_lacks_key(const GroupView& group) {
   const KeyCensus& keys = group.master_keys;
-  if (MUTANT("M372")) return false;
+  if (MUTANT("M372", "a leader without the master key is no error")) return false;
   return keys.lacks(group.leader) || std::ranges::any_of(group.groups, [&](const auto& other) {
            return other.available && keys.lacks(other.leader);
          });

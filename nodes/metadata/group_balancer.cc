@@ -71,8 +71,7 @@ GroupLayout GroupBalancer::layout() const {
   for (const raft::Member& server : out.servers)
     if (keys.lacks(server.node) || (keys.needed != 0 && keys.find(server.node) == nullptr))
       out.keyless.insert(server.node);
-  // Mutant M415: the plan knows no zones and machines.
-  if (!MUTANT("M415"))
+  if (!MUTANT("M415", "groups are placed without regard to zones and machines"))
     out.sites = placement::Sites(root_.group.state().cluster_map(), options_.machines);
   for (const proto::GroupStatus& status : others_.statuses()) {
     GroupLayout::Group& group = out.groups.emplace_back();
@@ -109,10 +108,12 @@ void GroupBalancer::note_silence(GroupLayout& now) {
     if (now.silent.contains(server.node))
       still[server] = silent_since_.try_emplace(server, env_.now()).first->second;
   silent_since_ = std::move(still);
-  // Mutants M416 and M417: a silent member is never replaced, or at once.
-  if (!root_.group.state().tables().local().group().automatic || MUTANT("M416")) return;
+  if (!root_.group.state().tables().local().group().automatic ||
+      MUTANT("M416", "a member that stays dead is never replaced"))
+    return;
   for (const auto& [server, since] : silent_since_)
-    if (env_.now() - since >= options_.replace_after || MUTANT("M417"))
+    if (env_.now() - since >= options_.replace_after ||
+        MUTANT("M417", "an unresponsive member is replaced at once"))
       now.dead.insert(server.node);
 }
 

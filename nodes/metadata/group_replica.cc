@@ -317,9 +317,9 @@ Task<Result<std::string>> GroupReplica::move(proto::MoveGroupRequest request) {
   const raft::Configuration& now = group.host().core().configuration();
   if (wanted.voters == raft::membership_of(now).voters) co_return std::string();
   // A move may replace an unfinished move. Even then no voter leaves before a new member votes.
-  // Mutant M453: the voter leaves at once.
   for (const raft::Member& voter : wanted.voters)
-    if (!now.is_voter(voter) && !MUTANT("M453")) wanted.successor = voter;
+    if (!now.is_voter(voter) && !MUTANT("M453", "a second move drops a voter too early"))
+      wanted.successor = voter;
 
   CO_TRY_VOID(co_await group.host().change_membership(std::move(wanted)));
   co_return std::string();

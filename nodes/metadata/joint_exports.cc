@@ -39,8 +39,9 @@ Task<Result<FrozenGroups>> JointExports::freeze() {
   const auto is_shared = [this] { return shares_work(root_.group.state().tables()); };
   if (!is_shared()) {
     auto frozen = co_await freeze_by_locks();
-    // Mutant M525: it keeps the stamp clocks.
-    if (!frozen || !is_shared() || MUTANT("M525")) co_return frozen;
+    if (!frozen || !is_shared() ||
+        MUTANT("M525", "an export during an upgrade mixes up its clocks"))
+      co_return frozen;
   }
   co_return co_await root_.reader.freeze();
 }
@@ -66,8 +67,8 @@ Task<Result<uint64_t>> JointExports::begin(std::optional<FrozenGroups> held) {
   FrozenGroups& frozen = *held;
   const uint64_t id = frozen.export_id;
   CO_TRY(settings, root_.exports.settings_of_export(id));
-  // Mutant M443: by the root group's clock, the stamps of another group expire early.
-  if (!MUTANT("M443")) settings.trash_clock = frozen.earliest_clock;
+  if (!MUTANT("M443", "an export has the root group's trash clock"))
+    settings.trash_clock = frozen.earliest_clock;
   exports_[id] = {.groups = std::move(frozen.groups), .settings = settings, .kept = env_.now()};
   co_return id;
 }

@@ -75,8 +75,9 @@ OtherGroups::OtherGroups(Env& env, GroupReplica& root, GroupDirectory& directory
                             [this] { return survey(); });
   root_.requests.set_current_space([this](placement::Node& node) {
     const repair::Space heard = root_.repair.heard_of(node.id).space;
-    // Mutant M4202: df shows the space that the log has recorded.
-    if (!root_.group.leading() || heard.capacity_bytes == 0 || MUTANT("M4202")) return;
+    if (!root_.group.leading() || heard.capacity_bytes == 0 ||
+        MUTANT("M4202", "df shows the space that the log has recorded"))
+      return;
     node.capacity_bytes = heard.capacity_bytes;
     node.used_bytes = heard.used_bytes;
   });
@@ -229,8 +230,7 @@ void OtherGroups::add_to(proto::FreeingReport& freeing, NodeId node) const {
 }
 
 bool OtherGroups::do_without(const placement::Node& node) const {
-  // Mutant M316: the root group does not ask the other groups.
-  if (MUTANT("M316")) return true;
+  if (MUTANT("M316", "the root group alone declares a server empty")) return true;
   return std::ranges::all_of(others(), [&](GroupId group) {
     const proto::GroupStatus& told = directory_.last_status(group);
     return directory_.available(group) && told.last_slot == directory_.status(group).last_slot &&

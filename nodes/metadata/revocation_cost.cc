@@ -76,8 +76,7 @@ Task<RevocationCost::Nodes> RevocationCost::still_serving(placement::NodeKind ki
 }
 
 Task<> RevocationCost::probe(placement::Node node, Nodes& serving) {
-  // Mutant M364: a server that is down counts.
-  if (MUTANT("M364")) serving.insert(node.id);
+  if (MUTANT("M364", "a revocation plan counts on dead servers")) serving.insert(node.id);
   if (node.kind == placement::NodeKind::kChunk) {
     if (co_await parts_.liveness.answers(node.id)) serving.insert(node.id);
     co_return;

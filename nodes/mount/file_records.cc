@@ -142,9 +142,10 @@ int FileRecords::report_to_sync(HandleNumber handle) {
   const auto found = handles_.find(handle);
   if (found == handles_.end()) return 0;
   HandleRecord& record = found->second.record;
-  // Mutant M3500: only descriptors that were open are told of a lost write.
   const int error =
-      record.error != 0 || MUTANT("M3500") ? record.error : unsynced(record.file.file).error;
+      record.error != 0 || MUTANT("M3500", "only open descriptors are told of a lost write")
+          ? record.error
+          : unsynced(record.file.file).error;
   record.error = 0;
   save(found->second);
   forget_loss(record.file.file);

@@ -114,8 +114,8 @@ Task<Attempt<Opened>> FileSystem::open_inode(Caller caller, InodePointer inode, 
   // The kernel does not say by which name it opens, and has checked the mode that it had cached.
   const bool is_doubtful = !found->moved_name.empty() || found->status.links < links ||
                            found->status.links == 0 || begun.when < inode->doubtful_until;
-  // Mutant M517: a file that another mount has replaced opens as the old file.
-  if (is_doubtful && !retry && !MUTANT("M517")) co_return ask_for_retry(caller);
+  if (is_doubtful && !retry && !MUTANT("M517", "a replaced file opens as the old file"))
+    co_return ask_for_retry(caller);
   if (mode.reads) inode->last_open = begun;
   const Opened opened = add_handle(caller, inode, mode);
   if (inode->open->is_committing && !co_await writes_.drain(inode)) ++inode->foreign_changes;
@@ -243,11 +243,11 @@ Task<Outcome<>> FileSystem::flush(HandleNumber handle, uint64_t lock_owner) {
     co_return refuse(EBADF);
   }
   const Description file = found->second;
-  // Mutant M3504: the close of a duplicate ends a version.
-  if (file->mode.writes && MUTANT("M3504")) writes_.close(file->inode);
+  if (file->mode.writes && MUTANT("M3504", "the close of a duplicate ends a version"))
+    writes_.close(file->inode);
   Attempt<> stored;
-  // Mutant M518: close(2) returns before the bytes are committed.
-  if (file->mode.writes && !MUTANT("M518")) stored = co_await writes_.drain(file->inode);
+  if (file->mode.writes && !MUTANT("M518", "close returns before the bytes are committed"))
+    stored = co_await writes_.drain(file->inode);
   std::ignore = co_await unlock(handle, {.owner = lock_owner});
   if (!file->mode.writes || !stored) co_return stored;
   co_return unless_error(file->has_lost_locks ? EIO : parts_.records.report_to_close(handle));
@@ -303,9 +303,8 @@ Task<Outcome<uint64_t>> FileSystem::seek(HandleNumber handle, uint64_t offset, b
   // The kernel does not write the dirty pages of mappings before it asks, and they may fill holes.
   CO_TRY_VOID(co_await writes_.drain(file->inode));
   const metadata::InodeStatus& status = *file->inode->status;
-  // Mutant M3503: lseek(2) takes bytes that a mapping has written for a hole.
   if (file->state().mappable_handles > 0 && status.data_bytes < status.length &&
-      offset < status.length && !MUTANT("M3503")) {
+      offset < status.length && !MUTANT("M3503", "lseek takes mapped bytes for a hole")) {
     co_await parts_.kernel.invalidate(parts_.inodes.number_of(*file->inode), offset);
     CO_TRY_VOID(co_await writes_.drain(file->inode));
   }

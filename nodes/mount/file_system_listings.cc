@@ -80,8 +80,9 @@ void FileSystem::restart_listing(Listing& listing) {
   if (!unfinished_listing_ || unfinished_listing_->directory != listing.directory) return;
   const auto earlier = std::exchange(unfinished_listing_, nullptr);
   if (is_rewound || !parts_.inodes.is_recent(earlier->asked.when)) return;
-  // Mutant M5405: a listing that was closed early hides the mount's own change from the next.
-  if (earlier->asked.own_changes != parts_.inodes.now().own_changes && !MUTANT("M5405")) return;
+  if (earlier->asked.own_changes != parts_.inodes.now().own_changes &&
+      !MUTANT("M5405", "an unfinished listing hides its mount's own change"))
+    return;
   listing = std::move(*earlier);
   listing.may_be_resumed = false;
 }

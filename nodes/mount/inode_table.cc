@@ -132,18 +132,17 @@ bool InodeTable::is_recent(Instant asked) const {
 
 Duration InodeTable::kept_for(Instant asked) const {
   if (keep_for_ == Duration() || asked <= kept_after_) return {};
-  // Mutant M5403: kept answers outlast a lock.
-  if (!may_cache(asked) && !MUTANT("M5403")) return {};
-  // Mutant M5401: answers are kept for a second beyond the stated time.
-  const Duration limit = MUTANT("M5401") ? keep_for_ + cache_for_ : keep_for_;
+  if (!may_cache(asked) && !MUTANT("M5403", "a cache outlasts a lock")) return {};
+  const Duration limit =
+      MUTANT("M5401", "a cache outlasts its stated time") ? keep_for_ + cache_for_ : keep_for_;
   return std::max(asked + limit - env_.now(), Duration());
 }
 
 bool InodeTable::keeps(const Inode& inode, Asked asked) const {
   if (kept_for(asked.when) == Duration() || inode.removed) return false;
   if (asked.when + cache_for_ < inode.doubtful_until) return false;
-  // Mutant M5402: a kept answer hides the mount's own change.
-  return asked.own_changes >= inode.own_change || MUTANT("M5402");
+  return asked.own_changes >= inode.own_change ||
+         MUTANT("M5402", "a cache hides its mount's own change");
 }
 
 void InodeTable::outdate(Inode& inode) {

@@ -74,8 +74,9 @@ Task<> PageCache::uncover_change(InodePointer inode) {
 
 // A read that begins from now on brings the appended bytes.
 Task<> PageCache::drop_last_page(InodePointer inode, uint64_t old_length) {
-  // Mutant M3502: the kernel keeps the zeros behind the old end of a file.
-  if (!std::exchange(inode->in_kernel.may_have_last_page, false) || MUTANT("M3502")) co_return;
+  if (!std::exchange(inode->in_kernel.may_have_last_page, false) ||
+      MUTANT("M3502", "a cached page keeps zeros where bytes were appended"))
+    co_return;
   struct Uncover {
     InodePointer inode;
     std::shared_ptr<OpenState> state;

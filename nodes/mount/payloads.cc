@@ -41,8 +41,8 @@ Task<Attempt<Payloads::Key>> Payloads::choose_key(InodePointer inode) {
     CO_TRY_VOID(co_await calls_.inspect(inode));
   const std::string name = inode->layout->key_name;
   if (name.empty()) co_return std::nullopt;
-  // Mutant M504: a mount uses one seed for several writes.
-  if (planted_key_ && MUTANT("M504")) co_return planted_key_;
+  if (planted_key_ && MUTANT("M504", "a mount uses one seed for several writes"))
+    co_return planted_key_;
   auto key = co_await parts_.puts.keys.make(parts_.puts.session, {.key_name = name});
   if (!key) co_return calls_.failure(inode->path(), key.error());
   if (MUTANT("M504")) planted_key_ = *key;

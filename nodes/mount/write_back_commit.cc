@@ -62,8 +62,8 @@ void WriteBack::settle(Inode& inode, Batch& batch, std::optional<Failure> failur
   if (failure && batch.has_accepted_changes()) {
     ++state.losses;
     state.last_error = errno_of_loss(*failure);
-    // Mutant M514: a commit fails, and no descriptor hears of it.
-    if (!MUTANT("M514")) parts_.records.note_loss(inode.file.file, state.last_error);
+    if (!MUTANT("M514", "a failed commit is not reported"))
+      parts_.records.note_loss(inode.file.file, state.last_error);
     parts_.env.log().warning("changes of {} are lost; its next fsync will report error {}",
                              metadata::shown(inode.path()), state.last_error);
   }
@@ -122,8 +122,7 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     co_await oldest->settled.wait();
   }
   CO_TRY(way, co_await first_way(inode, batch));
-  // Mutant M503: the length of a file grows before its bytes are there.
-  if (!batch->appends && MUTANT("M503"))
+  if (!batch->appends && MUTANT("M503", "a file grows before its bytes are there"))
     std::ignore = co_await calls_.change({inode}, [&]() -> metadata::Operation {
       return metadata::WriteInode{.inode = inode->full_name(),
                                   .bytes = {{.length_min = batch->bytes.end()}}};
@@ -135,8 +134,7 @@ Task<Attempt<metadata::InodeChanged>> WriteBack::store_and_send(InodePointer ino
     operation.bytes = std::move(stored.change);
     operation.bytes->ranges = batch->bytes.ranges();
     operation.bytes->at_end = batch->appends;
-    // Mutant M515: an append goes where this mount saw the end of the file.
-    if (batch->appends && MUTANT("M515")) {
+    if (batch->appends && MUTANT("M515", "an append uses its mount's stale length")) {
       operation.bytes->at_end = false;
       operation.bytes->ranges[0].offset = inode->status->length;
     }

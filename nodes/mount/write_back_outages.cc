@@ -11,9 +11,9 @@
 
 namespace dogfs::mount {
 
-// Mutant M3501: an outage that outlasts the timeout drops dirty bytes.
 bool WriteBack::persists(const Batch& batch) const {
-  return (!batch.is_awaited || parts_.options.hard) && !MUTANT("M3501");
+  return (!batch.is_awaited || parts_.options.hard) &&
+         !MUTANT("M3501", "an outage drops dirty bytes");
 }
 
 Task<Attempt<metadata::InodeChanged>> WriteBack::commit_through_outages(InodePointer inode,

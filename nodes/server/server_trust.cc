@@ -161,8 +161,8 @@ Task<Result<void>> ServerTrust::enrol(MetadataCalls& metadata, Self self) {
       is_certified() ? trust().credentials().next_seed.has_value() : file_.exists();
   auto enrolled = co_await offer_key(metadata, self);
   // The key of an earlier attempt may have been pinned and then revoked, while the token is good.
-  // Mutant M360: that refusal is blamed on the token.
-  if (is_refused(enrolled) && has_token && offered_before && !MUTANT("M360")) {
+  if (is_refused(enrolled) && has_token && offered_before &&
+      !MUTANT("M360", "a token is dropped with a revoked key")) {
     const crypto::Key fresh = env_.secret_key();
     CO_TRY_VOID(co_await keep([&](ServerCredentials& own) {
       own.next_seed.reset();
@@ -266,8 +266,7 @@ Task<Result<void>> ServerTrust::step(MetadataCalls& metadata, Self self) {
   for (;;) {
     // A full disk does not keep a server from learning of revocations.
     Result<void> saved;
-    // Mutant M216: the state is not saved.
-    if (MUTANT("M216")) saved_stamp_ = trust().stamp();
+    if (MUTANT("M216", "the state of trust is not saved to disk")) saved_stamp_ = trust().stamp();
     if (saved_stamp_ != trust().stamp()) saved = co_await keep([](ServerCredentials&) {});
     if (!is_certified() || is_to_join()) CO_TRY_VOID(co_await enrol(metadata, self));
     CO_TRY(changed, co_await fetch(metadata, self));

@@ -159,8 +159,7 @@ Task<Result<void>> TrustFile::write_copy(Copy copy, Buffer bytes) {
 }
 
 bool TrustFile::lacks_copies() const {
-  // Mutant M361: a new disk gets no key.
-  if (newest_.empty() || MUTANT("M361")) return false;
+  if (newest_.empty() || MUTANT("M361", "a new disk gets no key")) return false;
   return std::ranges::any_of(
       copies(), [this](const Copy& copy) { return std::ranges::count(current_, copy) == 0; });
 }

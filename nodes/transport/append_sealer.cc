@@ -230,7 +230,7 @@ Task<Result<void>> AppendSealer::try_once(metadata::FileHandle file, BlockId blo
                    round->lacking());
   }
   round->length = round->lengths.at(round->longest().index);
-  if (MUTANT("M37"))
+  if (MUTANT("M37", "the shortest replica of a sealed block wins"))
     for (const auto& [index, length] : round->lengths)
       round->length = std::min(round->length, length);
   co_await nursery(parts_.env, [&](Nursery& children) { return catch_up_all(children, round); });

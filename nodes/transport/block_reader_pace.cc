@@ -34,8 +34,7 @@ rpc::LinkEstimate BlockReader::link_to(const metadata::LocatedShard& shard) cons
 
 // Connects to the replicas of unknown distance, and waits while they could still prove the nearest.
 Task<> BlockReader::order_by_distance() {
-  // Mutant M6605: replicas are read in their stored order.
-  if (MUTANT("M6605")) co_return;
+  if (MUTANT("M6605", "reads ignore the near replica")) co_return;
   rpc::Client& rpc = parts_.reads.rpc();
   std::map<uint32_t, Duration> distances;
   Duration nearest = parts_.hedge;
@@ -94,8 +93,7 @@ uint64_t BlockReader::rate_of_others(uint32_t index) const {
 
 // Of a read that has taken longer than reads usually do. README.md has the cases as a table.
 bool BlockReader::is_late(uint32_t index, Progress::UnderWay& asked) {
-  // Mutant M6602: every such read is late, even if its own link is the cause.
-  if (MUTANT("M6602")) return true;
+  if (MUTANT("M6602", "reads hedge by age, without a budget")) return true;
   const rpc::PendingCall* const call = asked.read->call();
   if (call == nullptr) return false;
   rpc::Client& rpc = parts_.reads.rpc();

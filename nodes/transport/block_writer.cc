@@ -195,7 +195,7 @@ Task<Result<void>> BlockWriter::write_encoded(std::vector<Buffer> shards, uint64
 }
 
 Task<Result<void>> BlockWriter::wait_for_room() {
-  if (MUTANT("M101")) co_return Result<void>();
+  if (MUTANT("M101", "a writer does not wait for a slow server")) co_return Result<void>();
   const Instant since = env_.now();
   const auto full = [this](const auto& sender) {
     return sender->queued_bytes() >= format_.queue_bytes;

@@ -141,7 +141,8 @@ Result<uint64_t> KeyCensus::common_first_key() const {
                   "start every metadata server with a copy: --master-key-file FILE",
                   holder.name);
     if (first == nullptr) first = &holder;
-    if (holder.stored[0] != first->stored[0] && !MUTANT("M373"))
+    if (holder.stored[0] != first->stored[0] &&
+        !MUTANT("M373", "the ring moves to a master key that a server lacks"))
       return fail(Code::kPrecondition,
                   "{} has master key {:016x} first, and {} has {:016x}; give all metadata "
                   "servers the same keys",
@@ -152,7 +153,9 @@ Result<uint64_t> KeyCensus::common_first_key() const {
 }
 
 Result<void> KeyCensus::check_outlasts_stop(const std::set<NodeId>& stopping) const {
-  if (needed == 0 || !names(KeyHolding::kStored).empty() || MUTANT("M374")) return {};
+  if (needed == 0 || !names(KeyHolding::kStored).empty() ||
+      MUTANT("M374", "ok-to-stop overlooks an unsaved master key"))
+    return {};
   for (const KeyHolder& holder : holders)
     if (stopping.contains(holder.node) && !lacks(holder.node))
       return fail(Code::kPrecondition,
@@ -164,8 +167,9 @@ Result<void> KeyCensus::check_outlasts_stop(const std::set<NodeId>& stopping) co
 
 Result<void> KeyCensus::check_is_lost() const {
   for (const KeyHolder& holder : holders) {
-    // Mutant M395: only a file counts.
-    if (holds(holder.node) && (holding(holder.node) == KeyHolding::kStored || !MUTANT("M395")))
+    if (holds(holder.node) &&
+        (holding(holder.node) == KeyHolding::kStored ||
+         !MUTANT("M395", "a master key that is still in memory may be given up")))
       return fail(Code::kPrecondition,
                   "master key {:016x} is not lost: {} holds it. To replace it without a loss: "
                   "dogfs admin key rotate-master",

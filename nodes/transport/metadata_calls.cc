@@ -326,8 +326,7 @@ Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method 
 Task<Error> MetadataCalls::after_failure(Search& search, Address to, Ways::Outcome outcome) {
   const auto& [reply, next, relayed, transit] = outcome;
   const Error& error = reply.error();
-  // Planted bug M34: whoever was the leader once is asked again and again.
-  if (MUTANT("M34") && leader(search.group) == to) {
+  if (MUTANT("M34", "a client keeps asking a former leader") && leader(search.group) == to) {
     search.redirect = to;
     co_await pause(search);
     co_return error;

@@ -17,18 +17,16 @@ constexpr int kTriesInGroup = 8;
 
 }  // namespace
 
-// Mutant M411: one limit for all groups.
 bool Session::Registered::has_room(const Lane& lane) const {
   size_t under_way = lane.window.size();
-  if (MUTANT("M411"))
+  if (MUTANT("M411", "a session has one limit of requests for all groups"))
     for (const auto& [group, other] : lanes) under_way = std::max(under_way, other.window.size());
   return under_way < limits::kClientRequestsMax;
 }
 
-// Mutant M410: one mark for all groups.
 RequestId Session::Registered::mark(const Lane& lane) const {
   RequestId oldest = lane.window.oldest();
-  if (MUTANT("M410"))
+  if (MUTANT("M410", "a session confirms answers across groups"))
     for (const auto& [group, other] : lanes)
       if (other.window.size() > 0) oldest = std::min(oldest, other.window.oldest());
   return oldest;
@@ -54,8 +52,9 @@ class Session::Request {
   Request& operator=(const Request&) = delete;
 
   std::string encode(metadata::Operation operation, std::optional<metadata::Route> route) const {
-    // Mutant M413: answers are confirmed only by the mark.
-    if (route && !MUTANT("M413") && !MUTANT("M410")) route->unsettled = lane_.window.unsettled();
+    if (route && !MUTANT("M413", "a waiting request keeps later answers in memory") &&
+        !MUTANT("M410"))
+      route->unsettled = lane_.window.unsettled();
     const metadata::Command command{.client = registered_->client,
                                     .request = number_,
                                     .acknowledged_below = registered_->mark(lane_),
@@ -193,8 +192,9 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     request.ended(answer);
     if (!answer) co_return fail(std::move(answer).error());
     auto decoded = proto::decode_response(answer->body.text());
-    // Planted bug M318: a request whose first answer was lost is sent anew.
-    if (route && answer->doubtful_attempts > 0 && MUTANT("M318")) continue;
+    if (route && answer->doubtful_attempts > 0 &&
+        MUTANT("M318", "an unanswered request is resent with a new id"))
+      continue;
     if (decoded && way.goes_on(*decoded)) continue;
     note(answer->index);
     if (!decoded) co_return fail(Code::kUnknown, "an answer that says {}", decoded.error().message);

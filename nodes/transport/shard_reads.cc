@@ -73,8 +73,7 @@ struct ShardReads::Frame {
     for (size_t i = 0; i < members.size(); ++i) {
       if (!served(i)) continue;
       members[i].outcome.emplace(reply.bulk.slice(at, members[i].length));
-      // Mutant M194: the reads of a frame all get the bytes at its beginning.
-      if (!MUTANT("M194")) at += members[i].length;
+      if (!MUTANT("M194", "the reads of a frame all get its first bytes")) at += members[i].length;
     }
     return {};
   }

@@ -159,8 +159,8 @@ Task<Result<void>> ShardSender::send() {
 template <class Request>
 Task<Result<rpc::Reply>> ShardSender::call_with_proof(rpc::Method method, Request request,
                                                       chunk::CheckedBytes bulk) {
-  // Planted bug M249: an upload gives up when its capability has expired.
-  const bool renewable = leader_ != nullptr && !target_.ticket.empty() && !MUTANT("M249");
+  const bool renewable = leader_ != nullptr && !target_.ticket.empty() &&
+                         !MUTANT("M249", "an upload does not renew its capability");
   for (int renewals = 0;; ++renewals) {
     request.set_capability(capability_);
     auto reply = co_await call(method, rpc::serialize(request), bulk);
@@ -312,7 +312,7 @@ Task<Result<void>> ShardSender::finish() {
   auto reply = co_await call(rpc::Method::kShardFinish, rpc::serialize(request));
   if (reply) co_return Result<void>();
   if (!reply.error().is(Code::kNotFound)) co_return fail(std::move(reply).error());
-  if (MUTANT("M113")) co_return Result<void>();
+  if (MUTANT("M113", "an upload lost in a restart counts as stored")) co_return Result<void>();
   // The upload is forgotten: perhaps since it was finished, and the server was started anew.
   proto::ShardStatRequest question;
   question.mutable_name()->set_block(target_.shard.name.block.value);

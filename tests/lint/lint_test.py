@@ -297,6 +297,15 @@ class ShapeTest(Table):
         self.assertEqual([(f.line, f.found) for f in found], [(5, "Log::append has 82 lines")])
 
 
+class MutantTest(Table):
+    bad = [
+        ("mutant", "core/raft/a.cc", 'bool a = MUTANT("M1");  // MUTANT("M1", "a bug")\n'),
+        ("mutant", "core/raft/a.cc", 'bool a = MUTANT("M1", "a bug") || MUTANT("M1", "a bug");\n'),
+        ("mutant", "sim/run/a.cc", 'Mutant a{"M1", {Oracle::kSpace}, ""};\n'),
+    ]
+    good = [("core/raft/a.cc", 'bool a = MUTANT("M1") || MUTANT("M1",\n    "a bug");\n')]
+
+
 class AllowedTest(unittest.TestCase):
     finding = lint.Finding("core/base/a.cc", 3, "thread", "std::mutex", "do not")
 

@@ -17,6 +17,7 @@ import error_texts
 import field_numbers
 import layers
 import linters
+import mutant_sites
 import private_names
 import shape
 from source import CPP, Source
@@ -87,6 +88,8 @@ def check(sources, cmake):
         yield Finding(path, line, "private name", found, advice)
     for path, line, found, advice in class_size.check(sources):
         yield Finding(path, line, "class size", found, advice)
+    for path, line, found, advice in mutant_sites.check(sources):
+        yield Finding(path, line, "mutant", found, advice)
     for path, found, advice in shape.check_folders(sources):
         yield Finding(path, 1, "folder", found, advice)
     for path, found, advice in shape.check_readmes(sources):

@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "core/base/mutation.h"
 #include "core/base/words.h"
 #include "sim/run/runner/floors.h"
 #include "sim/run/runner/mutants.h"
@@ -133,7 +134,7 @@ void tell_end(Output& output, const HuntedMutant& hunted) {
   const bool killed = hunted.killed_by_seed > 0;
   output.object({{"type", "mutant"},
                  {"id", mutant.id},
-                 {"what", mutant.what},
+                 {"what", mutation::description(mutant.id)},
                  {"killed", killed},
                  {"seeds", hunted.seeds},
                  {"runs", hunted.runs},
@@ -162,7 +163,7 @@ void print_mutants(Output& output, const std::vector<HuntedMutant>& mutants) {
         mutant.needs.empty() ? "" : fmt::format("{} x {}", mutant.needs, hunted.fault);
     table.add({std::string(mutant.id), std::to_string(hunted.seeds), std::to_string(hunted.runs),
                hunted.killed_by_seed > 0 ? hunted.oracle : "LIVES", std::to_string(hunted.visits),
-               came, std::string(mutant.what)});
+               came, std::string(mutation::description(mutant.id))});
   }
   output.line("");
   table.print(output);

@@ -35,8 +35,9 @@ class AloneGuard final : public RowGuard {
     if (is_everywhere(*parsed, shared)) return;
     const Slot owner = owning_slot(*parsed, shared);
     if (slots_.contains(owner)) return note_own(*parsed, key);
-    // Mutant M311: a row that a group lacks is taken not to exist.
-    if (!tables_.unguarded().tree().find(key) && !MUTANT("M311")) refer(*parsed, owner);
+    if (!tables_.unguarded().tree().find(key) &&
+        !MUTANT("M311", "another group's row counts as absent"))
+      refer(*parsed, owner);
   }
 
   void read_first(const KeyInterval& keys, SlotRange slots) override {
@@ -55,8 +56,9 @@ class AloneGuard final : public RowGuard {
 
   void read_sum(InodeId directory) override {
     read(key::directory(directory));
-    // Mutant M312: a group takes its own part of a sum for the whole.
-    if (tables_.unguarded().shared(directory) != nullptr && !MUTANT("M312")) hinder({});
+    if (tables_.unguarded().shared(directory) != nullptr &&
+        !MUTANT("M312", "a group's partial sum counts as the total"))
+      hinder({});
     if (!stale_) require_sum_readable(tables_, directory);
   }
 
@@ -199,8 +201,7 @@ std::optional<Hindrance> write_alone(Tables& tables, const std::function<void()>
 std::optional<Hindrance> read_alone(const Tables& tables, const std::function<void()>& work,
                                     bool stale) {
   const AloneGuard guard(tables, stale);
-  // Mutant M5704: reads wait for the outcome of a change of the settings.
-  if (!stale && MUTANT("M5704"))
+  if (!stale && MUTANT("M5704", "reads wait for the root group's change of the settings"))
     if (auto locked = hindrance_of([&] { require_readable(tables, key::tunables()); }))
       return locked;
   return hindrance_of(work);

@@ -56,9 +56,10 @@ void lend(JointView& view, InodeId directory, bool in_need) {
   const uint64_t parts = (others.size() + 1) * (in_need ? 2 : 1);
   const Credit share{room.bytes / parts, room.entries / parts};
   for (const GroupId group : others) {
-    // Mutant M405: the other groups keep their old credits.
     put_credit(tables, group, directory,
-               in_need && MUTANT("M405") ? group_credit(tables, group, directory) : share);
+               in_need && MUTANT("M405", "other groups keep their outdated quota credits")
+                   ? group_credit(tables, group, directory)
+                   : share);
     room = {room.bytes - share.bytes, room.entries - share.entries};
   }
   if (scope.meets(tables.local().slots()))

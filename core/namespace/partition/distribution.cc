@@ -240,8 +240,7 @@ class Distributor {
   // Nobody else knows a new directory, and its id may differ in the log entry.
   std::vector<InodeId> changed_sums() const {
     std::vector<InodeId> directories;
-    // Mutant M406: a transaction hides no sum.
-    if (MUTANT("M406")) return directories;
+    if (MUTANT("M406", "sums can be read during a transaction")) return directories;
     for (const InodeId directory : view_.counted())
       if (!view_.is_fresh({directory.value, Tag::kDirectory, {}})) directories.push_back(directory);
     return directories;
@@ -262,8 +261,7 @@ class Distributor {
       return {key::all_of(key.id, Tag::kDentry, key.tail.substr(0, key.tail.find('-') + 1))};
     if (!by_directory && !(is_file_key(key) && is_given_here(key::file_of(key.tail))))
       return keys_to_lock(change.former.key, change.now ? change.now : change.former.value);
-    // Mutant M321: new rows are not locked, and a later outcome overtakes their own.
-    if (MUTANT("M321")) return {};
+    if (MUTANT("M321", "a transaction does not lock its new rows")) return {};
     if (by_directory) return {{keys_of(id), keys_of(last_like(id))}};
     const FileHandle file = file_in(key);
     return {{key::file(file), key::file({file.home, last_like(file.file)})}};
@@ -276,8 +274,9 @@ class Distributor {
     // The upgrade to kAgingVersion locks both keys, or the next change could overtake its outcome.
     if (tables_.settings().settings.cluster_version < kAgingVersion) return {row};
     const KeyInterval tunables = KeyInterval::of(key::tunables());
-    // Mutant M5705: every change of the settings stops all writes until its outcome.
-    if (differ_in_rules(before, tables_.settings()) || MUTANT("M5705")) return {row, tunables};
+    if (differ_in_rules(before, tables_.settings()) ||
+        MUTANT("M5705", "all writes wait for any change of the settings"))
+      return {row, tunables};
     return {tunables};
   }
 
@@ -302,17 +301,17 @@ class Distributor {
       if (locked == nullptr || locked->end < keys.end)
         wants_.push_back({participant.slots, Want::Kind::kWrite, keys});
     }
-    // Mutant M313: the group of a block does not hear of a new reference.
-    if (key::tag_of(change.former.key) == Tag::kReferrer && change.now && MUTANT("M313")) return;
-    if (MUTANT("M320") && seals_file(change)) return;
+    if (key::tag_of(change.former.key) == Tag::kReferrer && change.now &&
+        MUTANT("M313", "a block's group misses a new reference"))
+      return;
+    if (MUTANT("M320", "a file changes groups with an open append block") && seals_file(change))
+      return;
     Outcome& outcome = outcomes_[participant.slots.group()];
     outcome.group = participant.slots.group();
     outcome.since = participant.since;
     outcome.writes.push_back(*write_for(change, participant.slots));
   }
 
-  // Mutant M320: a file changes groups with an open append block, and only one group learns of the
-  // seal.
   static bool seals_file(const Change& change) {
     return key::tag_of(change.former.key) == Tag::kFile && change.former.value && change.now &&
            decode<FileRow>(*change.former.value)->unsealed() &&

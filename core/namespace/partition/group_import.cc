@@ -66,8 +66,9 @@ Response import_step(Tables& tables, const EntryContext& entry, const BeginImpor
   if (!tables.settings().importing) TRY_VOID(check_unused(tables));
   Tables kept;
   for (Cursor at = tables.local().tree().seek(""); at.valid(); at.next()) {
-    // Mutant M442: the rows of an import that was cut off stay.
-    if (!outlasts_import(*key::parse(at.key())) && !MUTANT("M442")) continue;
+    if (!outlasts_import(*key::parse(at.key())) &&
+        !MUTANT("M442", "a group keeps the rows of an import that was cut off"))
+      continue;
     const auto restored = kept.store().restore(at.key(), at.value());
     CHECK(restored.has_value(), "a row of the tables is refused: {}", restored.error());
   }
@@ -153,8 +154,8 @@ Response import_step(Tables& tables, const EntryContext&, const FinishImport& op
     settings.checked_steps = 1;
     tables.put(settings);
   }
-  // Mutant M441: a group serves as soon as its own rows are complete.
-  if (!is_root_group(tables) && !MUTANT("M441")) return StepTaken{.entries = 0, .more = true};
+  if (!is_root_group(tables) && !MUTANT("M441", "a group serves before the whole import ends"))
+    return StepTaken{.entries = 0, .more = true};
   end_import(tables);
   return Done{};
 }

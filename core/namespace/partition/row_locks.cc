@@ -13,8 +13,7 @@ namespace dogfs::metadata {
 void hinder(Hindrance hindrance) { throw std::move(hindrance); }
 
 void require_readable(const Tables& tables, std::string_view begin, std::string_view end) {
-  // Mutant M310: readers do not wait for the outcome of a transaction.
-  if (MUTANT("M310")) return;
+  if (MUTANT("M310", "readers ignore the locks of transactions")) return;
   for (const auto& [id, lock] : tables.unguarded().groups().locks())
     if (lock.claim.exclusive.meets(begin, end)) hinder({.locked = true});
 }

@@ -72,8 +72,8 @@ std::vector<ShareMerge::Ask> ShareMerge::next() {
   std::ranges::sort(open);
   const auto full = page_size();
   const size_t wanted = full.value_or(limit_);
-  // Mutant M400: a page is full although a group may have names within it.
-  if (full && items_.size() > wanted && (open.front().first >= wanted || MUTANT("M400")))
+  if (full && items_.size() > wanted &&
+      (open.front().first >= wanted || MUTANT("M400", "a page omits the names of a lagging group")))
     return asks;
   size_t expected = 0;
   for (const auto& [within, source] : open) {

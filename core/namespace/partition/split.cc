@@ -149,8 +149,8 @@ class SplitMarks {
 
 // Old rows go with their key: to its owner, and to the groups with a copy of its present row.
 Holders holders_of_old_row(const Tables& tables, const Marks& marks, std::string_view old) {
-  // Mutant M4504: a split leaves the old rows behind.
-  if (MUTANT("M4504")) return {Slot(tables.local().slots().first), {}};
+  if (MUTANT("M4504", "a split leaves old rows behind"))
+    return {Slot(tables.local().slots().first), {}};
   const std::string key = key::old_key_of(old).key;
   const key::Parsed parsed = *key::parse(key);
   if (parsed.tag == Tag::kShared) return {{}, SlotRange()};
@@ -197,8 +197,8 @@ void split_tables(Tables& tables, Slot at, uint64_t stripe_names, const Stripes&
     if (key.tag == Tag::kGroup) continue;
     Holders holders = key.tag == Tag::kOldRow ? holders_of_old_row(tables, marks, row.key())
                                               : holders_of(key, row.value(), marks);
-    // Mutant M425: the sessions go to one half only.
-    if (key.tag == Tag::kSession && !MUTANT("M425")) holders.copies = SlotRange();
+    if (key.tag == Tag::kSession && !MUTANT("M425", "at a split the sessions go to one half only"))
+      holders.copies = SlotRange();
     if (holders.include(lower.slots)) keep(row.key(), row.value());
     if (holders.include(upper.slots)) given.put(row.key(), row.value());
   }

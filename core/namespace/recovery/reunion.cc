@@ -49,7 +49,6 @@ void restore_own_part(Tables& tables, const Tables& before) {
   tables.put(row);
 }
 
-// Planted bug M319: each group is recovered by itself, and forgets references of the others.
 Reunion each_by_itself(const std::vector<const Tables*>& groups, const SettingsRow& settings) {
   Reunion out;
   for (const Tables* group : groups) {
@@ -86,7 +85,8 @@ Result<Reunion> reunite(const std::map<GroupId, StateMachine>& groups) {
   for (const auto& [id, machine] : groups) before.push_back(&machine.tables());
   TRY(slots, slots_in_force(before));
   TRY(settings, next_settings(before));
-  if (MUTANT("M319")) return each_by_itself(before, settings);
+  if (MUTANT("M319", "forced recovery drops other groups' references"))
+    return each_by_itself(before, settings);
 
   Reunion out;
   TornRows rows = gather_rows(before, slots);

@@ -117,8 +117,8 @@ class ChangeFinder {
     const FileRow b = *decode<FileRow>(after.value);
     const bool is_same = a.changes == b.changes && a.modified == b.modified &&
                          a.shown_length() == b.shown_length() && a.attributes == b.attributes;
-    // Mutant M4514: a diff misses the files that were changed in place.
-    if (a.state == FileState::kSpan || is_same || MUTANT("M4514")) return;
+    if (a.state == FileState::kSpan || is_same || MUTANT("M4514", "a diff misses changes in place"))
+      return;
     if (b.posix.place && !had_name(file, after.directory, b.posix.place->name)) return;
     add(after.directory, b.posix.place ? b.posix.place->name : "",
         {{}, NameKind::kFile, NameKind::kFile, true, b.posix.place ? InodeId() : file.file});

@@ -45,9 +45,8 @@ bool OldRowJudge::is_exported_between(SnapshotNumber after, SnapshotNumber last)
 
 bool OldRowJudge::needs(SnapshotNumber snapshot, const key::Parsed& key, const OldRow& row) {
   const auto found = root_.local().snapshots().records.find(snapshot);
-  // Mutant M4507: pruning ignores a snapshot that is not complete yet.
   if (found == root_.local().snapshots().records.end() || !found->second.directory)
-    return !MUTANT("M4507");
+    return !MUTANT("M4507", "pruning ignores a snapshot that is being taken");
   const TreeSnapshot& record = found->second;
   if (is_needed_everywhere(key.tag, row.exists())) return true;
   if (key.tag != Tag::kFile) {
@@ -59,8 +58,8 @@ bool OldRowJudge::needs(SnapshotNumber snapshot, const key::Parsed& key, const O
   // Copies share spans, and hard links lead to a file, from any directory.
   if (peek_file_state(row.value) == FileState::kSpan || lay_below(record, row.directory))
     return true;
-  // Mutant M4506: pruning ignores hard links.
-  return decode<FileRow>(row.value)->posix.is_linked() && !MUTANT("M4506");
+  return decode<FileRow>(row.value)->posix.is_linked() &&
+         !MUTANT("M4506", "pruning ignores hard links");
 }
 
 // Returns false while a row is missing, so that the other snapshots also request their rows.
@@ -77,8 +76,9 @@ bool OldRowJudge::lay_below(const TreeSnapshot& record, InodeId directory) {
     const auto row = source_.try_row(record.number, key::directory(directory));
     const InodeId then =
         row && row->exists() ? decode<DirectoryRow>(row->value)->parent : InodeId();
-    // Mutant M4505: pruning follows the parents of today.
-    directory = MUTANT("M4505") ? source_.own().parent(directory) : then;
+    directory = MUTANT("M4505", "pruning follows the current parents")
+                    ? source_.own().parent(directory)
+                    : then;
   }
   for (const InodeId passed : way) below_[{record.number, passed}] = is_below;
   return is_below;

@@ -134,8 +134,7 @@ void SnapshotView::load(const std::string& key, OldRow row) {
         row.value = encode(file, true);
       }
     }
-    // Mutant M4512: an open append block goes on growing in a snapshot.
-    if (file.unsealed() && !MUTANT("M4512")) {
+    if (file.unsealed() && !MUTANT("M4512", "an open append block grows in a snapshot")) {
       file.extents.pop_back();
       row.value = encode(file, true);
     }

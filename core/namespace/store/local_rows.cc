@@ -21,8 +21,8 @@ SpaceCounts LocalRows::space() const {
   const Use all = usage().below(kRootDirectory);
   SpaceCounts counts = store_.indexes().space.counts();
   counts.part_bytes = usage().totals().part_bytes;
-  // Mutant M4204: noncurrent versions count as live data.
-  if (!MUTANT("M4204")) counts.version_bytes = all.version_bytes - trash.version_bytes;
+  if (!MUTANT("M4204", "noncurrent versions count as live data"))
+    counts.version_bytes = all.version_bytes - trash.version_bytes;
   counts.trash_bytes = trash.bytes;
   counts.dead_bytes = store_.own().indexes().rewrites.dead_bytes();
   counts.snapshot_bytes = counters().held_bytes;

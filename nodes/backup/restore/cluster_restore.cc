@@ -157,8 +157,9 @@ class ClusterRestore {
   }
 
   Task<Result<void>> save_target() {
-    // Mutant M6714: a restore cannot be undone.
-    if (!options_.saves_target || !has_changes_ || MUTANT("M6714")) co_return Result<void>();
+    if (!options_.saves_target || !has_changes_ ||
+        MUTANT("M6714", "a backup's restore takes no snapshot first"))
+      co_return Result<void>();
     CO_TRY(found, co_await procedures::live_entry_if_any(client_, to_));
     if (!found) co_return Result<void>();
     const std::string directory = found->image.is_directory ? to_ : procedures::parent_path(to_);
@@ -406,13 +407,14 @@ class ClusterRestore {
         version_id_of(pair.present->image), pair.path,
         has_legal_hold(pair.present->image.attributes.labels) ? "legal hold" : "retention");
     options_.report.note(text);
-    // Mutant M6717: a locked leftover fails every mirror.
-    if (MUTANT("M6717")) crew_.note_failure(pair.path, {Code::kDenied, text});
+    if (MUTANT("M6717", "a locked leftover fails every mirror"))
+      crew_.note_failure(pair.path, {Code::kDenied, text});
   }
 
   Task<> remove(RecordPair pair) {
-    // Mutant M4707: a standby keeps the versions that have expired in the source.
-    if (!may_remove_ || (pair.present->sequence != 0 && MUTANT("M4707"))) co_return;
+    if (!may_remove_ || (pair.present->sequence != 0 &&
+                         MUTANT("M4707", "a mirror keeps versions that have expired")))
+      co_return;
     const auto removed =
         co_await writer_.take_step({.path = pair.path,
                                     .sequence = pair.present->sequence,

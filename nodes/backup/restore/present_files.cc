@@ -83,14 +83,14 @@ Task<bool> PresentFiles::compare(PresentFile file, Record record) {
   // A locked file cannot be replaced, so it keeps its encryption.
   const bool lacks_key = !file.is_locked && record.image.layout.encryption_key.value_or(
                                                 file.encryption_key) != file.encryption_key;
-  // Mutant M6713: the way back from a standby stores every file again.
   if (file.form != digest_of_form(record.image) || (file.has_links && record.link_group == 0) ||
-      lacks_key || MUTANT("M6713"))
+      lacks_key || MUTANT("M6713", "the way back stores unchanged files again"))
     co_return false;
   const std::pair comparison(FileState(file.contents, file.form), bytes_id_of(record));
   if (unequal_.contains(comparison)) co_return false;
-  // Mutant M6712: a file of the same length is adopted unread.
-  if (reserved_.contains(comparison.first) || MUTANT("M6712")) co_return reserve(file, record);
+  if (reserved_.contains(comparison.first) ||
+      MUTANT("M6712", "a mirror adopts a file of equal length unread"))
+    co_return reserve(file, record);
   const metadata::ImageFound found{
       .image = record.image, .file = file.file, .has_holes = file.has_holes};
   const auto same = co_await check_saved_bytes(repository_, client_, found, record);

@@ -98,8 +98,8 @@ Task<Result<std::optional<uint64_t>>> S3Store::listed_size(std::string name) {
 // The ETag is no MD5 in a bucket that encrypts with KMS.
 Task<Result<void>> S3Store::check_put(const nodes::S3Answer* answer, StoredObject object,
                                       std::string md5) {
-  // Mutant M6702: a proxy's page with status 200 counts as a stored object.
-  if (answer->headers.get("etag").contains(s3::to_hex(md5)) || MUTANT("M6702"))
+  if (answer->headers.get("etag").contains(s3::to_hex(md5)) ||
+      MUTANT("M6702", "a proxy's 200 page counts as a stored object"))
     co_return Result<void>();
   CO_TRY(size, co_await listed_size(object.name));
   co_return believe_if(size == object.bytes && !answer->body.contains('<'));
@@ -125,8 +125,8 @@ Task<Result<void>> S3Store::check_get(const nodes::S3Answer* answer, std::string
     co_return believe_if(answer->body.size() == range.object_bytes);
   if (looks_like_object(*answer)) co_return Result<void>();
   CO_TRY(size, co_await listed_size(std::move(name)));
-  // Mutant M6701: a repair deletes a pack for a proxy's 404 page.
-  if (answer->status == 404 && (!size || MUTANT("M6701")))
+  if (answer->status == 404 &&
+      (!size || MUTANT("M6701", "a repair deletes a pack for a proxy's 404 page")))
     co_return fail(Code::kNotFound, "it lists no such object");
   co_return believe_if(answer->good() && size == answer->body.size());
 }

@@ -120,8 +120,9 @@ Task<Result<void>> StoreLock::confirm() {
   CO_TRY(held, co_await held_locks());
   const auto mark = co_await repository_.store().get(mark_of_broken(name_), {});
   if (!mark && !mark.error().is(Code::kNotFound)) co_return fail(mark.error());
-  // Mutant M4701: a prune races a backup that has lost the lock, or the other way round.
-  if ((std::ranges::count(held, name_) > 0 && !mark) || MUTANT("M4701")) co_return Result<void>();
+  if ((std::ranges::count(held, name_) > 0 && !mark) ||
+      MUTANT("M4701", "a backup or prune continues without its lock"))
+    co_return Result<void>();
   co_return fail(Code::kPrecondition,
                  "another run has taken over the store while this run was held up; run it again");
 }

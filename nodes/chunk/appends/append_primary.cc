@@ -187,7 +187,6 @@ Task<> AppendPrimary::begin() {
   if (!said) close(said.error().message);
 }
 
-// The planted bug M41: a primary that was started anew goes on where its own log ends.
 Task<> AppendPrimary::resume() {
   auto log = co_await parts_.logs.find(origin().identity.name);
   if (!log || (*log)->entries() == 0) co_return;
@@ -203,7 +202,10 @@ Task<> AppendPrimary::resume() {
 // first tried there, and about nothing else.
 Task<chunk::AppendRequests> AppendPrimary::requests_before(
     std::optional<metadata::AppendLog> previous) {
-  chunk::AppendRequests none(active_.first || MUTANT("M42") ? 0 : active_.ordinal);
+  chunk::AppendRequests none(active_.first ||
+                                     MUTANT("M42", "a primary forgets the previous block's records")
+                                 ? 0
+                                 : active_.ordinal);
   if (!previous || MUTANT("M42")) co_return none;
   RequestsInquiry inquiry(parts_.env, parts_.rpc, *std::move(previous));
   co_await nursery(parts_.env, [&](Nursery& children) { return inquiry.ask_in_turn(children); });
@@ -261,8 +263,8 @@ void AppendPrimary::make_entry() {
     if (known) {
       // No receipt: the record of this name may have another length, or lie in another block.
       next.file_offset = *known;
-      // Planted bug M246: it gets a receipt all the same.
-      if (MUTANT("M246")) next.receipt = receipt(next.record, *known);
+      if (MUTANT("M246", "a repeated record earns a receipt"))
+        next.receipt = receipt(next.record, *known);
     } else if (!requests_.is_new(head.writer, head.request, next.record.first_tried)) {
       for (auto& respond : next.responders) answer_writer(respond, AppendRecordReply::kForgotten);
       next.responders.clear();
@@ -402,13 +404,13 @@ Task<Result<void>> AppendPrimary::store_there(Replica& replica, std::vector<Buff
   co_return Result<void>();
 }
 
-// Commits what a quorum has. Planted bugs, M36: what this server has; M106: likewise, while no
-// block before has a record of the file, as of packs.
+// Commits what a quorum has.
 void AppendPrimary::advance() {
   std::vector<uint64_t> stored;
   for (const auto& replica : replicas_) stored.push_back(replica->stored);
   std::ranges::sort(stored, std::greater());
-  const bool alone = MUTANT("M36") || (active_.first && MUTANT("M106"));
+  const bool alone = MUTANT("M36", "an append commits on its primary alone") ||
+                     (active_.first && MUTANT("M106", "a packed put commits on one server"));
   const size_t quorum = alone ? 1 : metadata::append_quorum(stored.size());
   const uint64_t everywhere = stored.back();
   for (; committed_ < stored[quorum - 1]; ++committed_) {

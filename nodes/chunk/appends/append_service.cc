@@ -135,11 +135,11 @@ void AppendService::record(rpc::Call call, rpc::Responder respond) {
     return respond(fail(Code::kPrecondition,
                         "block {} takes appends through another server now; open the file again",
                         place->block));
-  // Planted bug M290: a user's records have the names that the user gives them.
   const auto client = guard.client();
   uint64_t writer = request.writer();
   uint64_t alias = client ? capability::writer_of(*client, writer) : writer;
-  if (guard.checks() && !MUTANT("M290")) std::swap(writer, alias);
+  if (guard.checks() && !MUTANT("M290", "users share the names of records"))
+    std::swap(writer, alias);
   leader->append({.head = {.writer = writer,
                            .request = request.request(),
                            .acknowledged_below = request.acknowledged_below(),

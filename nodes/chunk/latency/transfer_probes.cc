@@ -42,8 +42,7 @@ void TransferProbes::register_with(rpc::Server& server) {
   server.handle_one_way(rpc::Method::kShardLate, [this](const rpc::Call&) {
     // A long round trip already proves a slow link, so no test transfer is needed.
     if (links_.round_trip() >= placement::Outliers::kMargin) return;
-    // Mutant M4402: a chunk server ignores the reports of late shards.
-    if (MUTANT("M4402")) return;
+    if (MUTANT("M4402", "a chunk server ignores the reports of late shards")) return;
     called_late_ = env_.now();
     wanted_.set();
   });

@@ -22,8 +22,8 @@ Task<Result<void>> FilePin::take(Duration limit) {
   if (!pinned && pinned.error().is(Code::kUnknown)) pinned.error().code = Code::kUnavailable;
   if (!pinned) co_return fail(pinned.error().in("cannot pin the file"));
   lease_.emplace(parts_, pinned->value.file, pinned->value.epoch);
-  // Mutant M476: a pin is never renewed.
-  if (!MUTANT("M476")) lease_->keep([this] { in_doubt_.notify(); });
+  if (!MUTANT("M476", "the pin of an open file is never renewed"))
+    lease_->keep([this] { in_doubt_.notify(); });
   co_return Result<void>();
 }
 

@@ -93,8 +93,8 @@ Task<Result<std::optional<metadata::Attributes>>> look_in_trash(nodes::Client& c
 }
 
 Task<Result<void>> move_back(nodes::Client& client, Return what) {
-  // Mutant M3200: a restore replaces the file that has its path now.
-  CO_TRY_VOID(co_await client.rename(metadata::Rename{what.from, what.to, !MUTANT("M3200")}));
+  CO_TRY_VOID(co_await client.rename(metadata::Rename{
+      what.from, what.to, !MUTANT("M3200", "a native restore from the trash replaces a file")}));
   co_return Result<void>();
 }
 

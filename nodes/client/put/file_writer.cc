@@ -92,7 +92,8 @@ Task<Result<void>> FileWriter::store_all(Nursery& children) {
     if (batch.empty()) break;
     CO_TRY_VOID(co_await add(children, std::move(batch)));
   }
-  if (!options_.size && !blocks_.empty() && blocks_.back().ended && MUTANT("M114"))
+  if (!options_.size && !blocks_.empty() && blocks_.back().ended &&
+      MUTANT("M114", "a streamed file loses a full last block"))
     co_return Result<void>();
   if (!blocks_.empty() && !blocks_.back().ended) end_block(blocks_.back());
   co_return co_await settle_all(children);

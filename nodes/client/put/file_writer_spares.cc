@@ -39,8 +39,7 @@ Task<std::vector<uint32_t>> FileWriter::move_late_shards(BlockId id, std::vector
     return std::ranges::count(late, shard.index) == 0;
   });
   std::vector<uint32_t> moved;
-  // Mutant M450: the late server's shard is committed as if it lay on the spare.
-  if (MUTANT("M450")) co_return moved;
+  if (MUTANT("M450", "a late shard is recorded on the spare server")) co_return moved;
   for (const metadata::PlacedShard& shard : spares.shards) moved.push_back(shard.index);
   if (!moved.empty()) block->spares = std::move(spares);
   co_return moved;

@@ -68,7 +68,9 @@ Task<Result<void>> PendingPut::begin_storing(PutTarget& target) {
   const bool empty = bytes_.small() && bytes_.small()->empty();
   // An empty file has nothing to hide, but S3 reports how an empty object is encrypted.
   if (!empty || target.object || names_key())
-    CO_TRY_VOID(co_await choose_key(target, empty || (packs && !MUTANT("M258"))));
+    CO_TRY_VOID(co_await choose_key(
+        target,
+        empty || (packs && !MUTANT("M258", "a file is packed before the encryption check"))));
   co_await bytes_.choose_way(key_);
   co_return Result<void>();
 }

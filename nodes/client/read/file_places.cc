@@ -58,8 +58,8 @@ Task<Result<std::shared_ptr<FilePlaces>>> FilePlaces::open(ReadPath& path, Sessi
   if (!first && guessed_as) path.last_places.forget(*guessed_as);
   if (!first) co_return fail(std::move(first).error());
   metadata::FileLocation& location = first->second;
-  // Mutant M521: the guessed bytes are delivered, whichever blocks the leader has named.
-  if (guessed_as && !location.blocks.empty() && MUTANT("M521"))
+  if (guessed_as && !location.blocks.empty() &&
+      MUTANT("M521", "a speculative read is not validated"))
     for (const auto& guessed : path.last_places.find(*guessed_as, wanted, path.env.now()))
       if (guessed.extent->file_offset == location.blocks.front().file_offset)
         location.blocks.front() = *guessed.extent;
@@ -254,8 +254,8 @@ Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
     co_return true;
   }
   if (blocks.empty()) co_return fail(changed_meanwhile("changed"));
-  // Planted bug M196: an open file takes the blocks that the file has by now.
-  if ((contents_ == 0 || location->contents != contents_) && !MUTANT("M196")) {
+  if ((contents_ == 0 || location->contents != contents_) &&
+      !MUTANT("M196", "an open file adopts the file's newer blocks")) {
     const auto same = std::ranges::find(blocks, failed->block, &metadata::LocatedBlock::block);
     if (same == blocks.end() || !still_gives(*same, *failed))
       co_return fail(changed_meanwhile("changed"));

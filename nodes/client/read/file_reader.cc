@@ -150,8 +150,8 @@ Result<CellCache::Wanted> FileReader::wanted(const Part& part) const {
   TRY(reader, path_.readers.of(extent));
   const uint64_t offset = extent.in_block(part.stored.offset);
   CellCache::Key key{extent.block, extent.generation, offset};
-  // Planted bug M197: the cache knows bytes by their file and not by their block.
-  if (MUTANT("M197")) key = {BlockId(places_->file().file.value), {}, part.stored.offset};
+  if (MUTANT("M197", "the cache is stale after a truncation"))
+    key = {BlockId(places_->file().file.value), {}, part.stored.offset};
   return CellCache::Wanted{key, std::move(reader), {offset, part.stored.length}, options_.trace};
 }
 
@@ -284,8 +284,8 @@ FilePlaces::Spot FileReader::spot_of(const Part& part) const {
 Task<Result<void>> FileReader::find_elsewhere(Part failed) {
   const Error& error = failed.bytes.error();
   if (error.is(Code::kDenied)) {
-    // Planted bug M248: a read gives up when its capability has expired.
-    if (++denials_ > kNewCapabilitiesMax || MUTANT("M248")) co_return fail(error);
+    if (++denials_ > kNewCapabilitiesMax || MUTANT("M248", "a read does not renew its capability"))
+      co_return fail(error);
     CO_TRY(renewed, co_await places_->relocate(spot_of(failed)));
     // The leader has no other capabilities, so it is the server that is at fault.
     if (!renewed) failed.reader->accept_refusals();

@@ -24,8 +24,8 @@ Result<Buffer> FrameDecrypter::add(Buffer stored) {
   const uint64_t length = std::min<uint64_t>(plain->size() - skipped, length_);
   rest_.start += length;
   length_ -= length;
-  // Mutant M257: a range begins with the first byte of its frame.
-  return plain->slice(MUTANT("M257") ? 0 : skipped, length);
+  return plain->slice(MUTANT("M257", "a read starts at its encrypted frame's start") ? 0 : skipped,
+                      length);
 }
 
 }  // namespace dogfs::nodes

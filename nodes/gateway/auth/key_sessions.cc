@@ -58,7 +58,7 @@ s3::Result<Access::Holder> open_key_session(s3::Result<Access::Holder> parent,
   // No policy binds the root key, so its sessions are ordinary admins.
   if (std::exchange(caller.root, false))
     caller.policies = {s3::Policy::stored_of_user(kRootSessionPolicy, "of the root key")};
-  if (!key->policy.empty() && !MUTANT("M340"))
+  if (!key->policy.empty() && !MUTANT("M340", "AssumeRole ignores its session policy"))
     caller.session_policy = s3::Policy::stored_of_user(key->policy, "of the session");
   return Access::Holder{std::move(caller), std::move(key->secret), std::move(key->session_name)};
 }

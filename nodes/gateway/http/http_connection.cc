@@ -74,8 +74,8 @@ class UnsentBytes {
       Buffer& piece = body_.front();
       const size_t sent = std::min(left, piece.size());
       left -= sent;
-      // Mutant M5100: after a short write, a piece of the answer begins again.
-      const bool again = sent > 0 && sent < piece.size() && MUTANT("M5100");
+      const bool again = sent > 0 && sent < piece.size() &&
+                         MUTANT("M5100", "a short write repeats part of a response");
       piece = piece.slice(again ? 0 : sent, piece.size() - sent);
       if (piece.empty()) body_ = body_.subspan(1);
     }

@@ -60,8 +60,8 @@ class BucketSweep {
                                      const metadata::ObjectVersion* examined) {
     if (request.bucket->label(metadata::kLifecycleLabel) != rules->label(metadata::kLifecycleLabel))
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the rules have changed");
-    // Mutant M483: the sweeper deletes whichever object has the key by now.
-    if (examined != nullptr && !MUTANT("M483")) request.seen = *examined;
+    if (examined != nullptr && !MUTANT("M483", "a delayed sweeper deletes a newer object"))
+      request.seen = *examined;
     // A second call means that the bucket or the object has changed. That is left to the next pass.
     if (std::exchange(decided_, true) && examined != nullptr)
       co_return s3::refuse(s3::ErrorCode::kPreconditionFailed, "the object has changed");

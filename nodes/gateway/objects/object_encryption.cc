@@ -81,7 +81,9 @@ void set_kms_label(Labels& labels, const s3::Encryption& encryption) {
 
 s3::Result<> check_customer_key(const StoredEncryption& stored, const s3::Encryption& offered) {
   const auto checked = encryption::check_customer_key(stored, offered.customer_key);
-  if (checked || (checked.error().is(Code::kDenied) && MUTANT("M265"))) return {};
+  if (checked || (checked.error().is(Code::kDenied) &&
+                  MUTANT("M265", "any customer key passes for the key of an object")))
+    return {};
   std::string_view why = "The customer key is not the key that the object was stored with.";
   if (offered.customer_key.empty())
     why = "The object was stored with a customer key (SSE-C). Send that key with the request.";
@@ -111,7 +113,9 @@ StoredEncryption upload_encryption(const metadata::BegunUpload& upload) {
 }
 
 std::string keyed_etag(std::string md5, const s3::Encryption& encryption, std::string_view salt) {
-  if (encryption.customer_key.empty() || MUTANT("M266")) return md5;
+  if (encryption.customer_key.empty() ||
+      MUTANT("M266", "an object with a customer key has its MD5 as its ETag"))
+    return md5;
   const crypto::Mac mac(crypto::derive(encryption.customer_key, "dogfs s3 etag", salt));
   return crypto::to_hex(crypto::view(mac.of(md5))).substr(0, md5.size());
 }

@@ -153,7 +153,8 @@ Task<ObjectStore::Copied> ObjectStore::share_or_rewrite(CopyAttempt& copy) {
   CO_TRY(chosen,
          co_await admit_new(copy.to, copy.labels, how.keeps_key ? present : copy.to.encryption));
   const bool digests = lacks_checksum(checksum_of_source(copy.from, source.labels), how);
-  const bool other_key = !how.keeps_key && !have_same_key(present, chosen) && !MUTANT("M267");
+  const bool other_key = !how.keeps_key && !have_same_key(present, chosen) &&
+                         !MUTANT("M267", "a copy ignores its requested key");
   if (other_key || copy.from.bucket->snapshot != 0 || (digests && !present.customer_key.empty()))
     co_return co_await rewrite(copy);
   if (!how.keeps_key && is_in_place(copy.from, copy.to)) {

@@ -38,7 +38,8 @@ class ObjectStore::Put {
       const metadata::ObjectOutcome outcome = sent->object.outcome;
       if (outcome == metadata::ObjectOutcome::kDone) co_return result_of(*std::move(sent));
       const auto next = co_await decide_again(outcome, attempt);
-      const bool same_key = next && (have_same_key(chosen_, *next) || MUTANT("M268"));
+      const bool same_key = next && (have_same_key(chosen_, *next) ||
+                                     MUTANT("M268", "a put keeps its bucket's former key"));
       if (next) chosen_ = *next;
       // A put on an old cluster leaves no bytes pending, and has rewound the body.
       if (next && (same_key || !pending_)) continue;
@@ -85,8 +86,8 @@ class ObjectStore::Put {
 
   Task<> abandon() {
     if (!pending_) co_return;
-    // Planted bug M275: the gateway's own refusal is taken for a refusal of the pack.
-    if (MUTANT("M275") && pending_->leave_pack_after({Code::kDenied, {}}))
+    if (MUTANT("M275", "a refused packed put continues as an upload") &&
+        pending_->leave_pack_after({Code::kDenied, {}}))
       std::ignore = co_await send();
     co_await pending_->abandon();
     pending_.reset();

@@ -111,7 +111,9 @@ Task<s3::Result<ChangedVersion>> ObjectStore::put_part(ObjectRequest& request, s
   CO_TRY_VOID(check_offered_key(*request.upload, request.encryption, true));
   s3::Encryption fixed =
       encryption_of(upload_encryption(*request.upload), request.upload->labels, request.encryption);
-  if (fixed.customer_key.empty() && MUTANT("M269")) fixed = {};
+  if (fixed.customer_key.empty() &&
+      MUTANT("M269", "a part is stored without the key of its upload"))
+    fixed = {};
   // Only blocks can be joined without moving bytes.
   transfer.in_blocks = true;
   transfer.pack = false;

@@ -93,9 +93,9 @@ bool ChunkWork::wants_heartbeats() const {
 }
 
 bool ChunkWork::awaits(NodeId node) const {
-  // Mutant M421: no chunk server is called for the deletion of orphans alone.
   return parts_.deletion.has_orders_for(node) ||
-         (!parts_.orphans.orders_for(node, 1).empty() && !MUTANT("M421")) ||
+         (!parts_.orphans.orders_for(node, 1).empty() &&
+          !MUTANT("M421", "a group's leader never has orphans deleted")) ||
          parts_.append_tasks.has_work_for(node) || parts_.rewrites.has_work_for(node) ||
          parts_.repair.has_work_for(node) || parts_.rollback.awaits(node);
 }
@@ -119,8 +119,8 @@ Task<Result<proto::ShardReportReply>> ChunkWork::compare_page(proto::ShardReport
   Testimony testimony{.node = node, .incarnation = {}, .furthest = {}, .blocks = {}};
   for (int budgets = 1;; ++budgets) {
     for (const auto& orphan : compare(state, page, parts_.group.budget(), reply)) {
-      // Mutant M420: reports raise no suspicion against a shard whose block has no row.
-      if (!MUTANT("M420") || state.tables().block(orphan.block))
+      if (!MUTANT("M420", "shards without a block row are not orphans") ||
+          state.tables().block(orphan.block))
         parts_.orphans.suspect(node, orphan);
       testimony.blocks.push_back(orphan.block);
     }

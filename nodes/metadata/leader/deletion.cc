@@ -110,14 +110,15 @@ Task<> Deletion::take_removal_step() {
 }
 
 void Deletion::queue_new_garbage() {
-  // Mutant M4001: all garbage is read again and again.
-  if (!swept_ && !garbage().waiting().empty() && MUTANT("M4001")) swept_ = BlockId();
-  // Mutant M4002: a new leader knows only the garbage of its own term.
-  if (swept_ && !garbage().waiting().empty() && MUTANT("M4002")) swept_.reset();
+  if (!swept_ && !garbage().waiting().empty() &&
+      MUTANT("M4001", "waiting garbage is scanned repeatedly"))
+    swept_ = BlockId();
+  if (swept_ && !garbage().waiting().empty() &&
+      MUTANT("M4002", "a new leader knows only the garbage of its own term"))
+    swept_.reset();
   if (swept_ == BlockId()) changed_ = {};  // a whole pass begins
   for (auto budget = group_.budget(); swept_ || !changed_.empty(); budget.spend()) {
-    // Mutant M4000: one turn reads all new garbage.
-    if (!budget.left() && !MUTANT("M4000")) {
+    if (!budget.left() && !MUTANT("M4000", "one turn reads all new garbage")) {
       has_more_ = true;
       rest_owed_ += kRestAfterGarbageBudget;
       return;
@@ -268,9 +269,8 @@ std::optional<metadata::AckDeleted> Deletion::shards_that_hold_up() {
     for (const auto& shard : metadata::ordered_shards(*state.tables().block(block))) {
       if (shard.generation == metadata::kLogGeneration) continue;
       const placement::NodeState holder = state_of_holder(state.cluster_map(), shard.node);
-      // Mutant M365: the block waits.
       if ((holder == placement::NodeState::kDead || holder == placement::NodeState::kDraining) &&
-          !MUTANT("M365"))
+          !MUTANT("M365", "a conversion waits for deletions on a dead server"))
         return metadata::AckDeleted{shard.node, {{block, shard.index, shard.generation}}};
     }
   }

@@ -38,9 +38,9 @@ std::optional<metadata::FileHandle> upload_of(const metadata::Operation& operati
 
 }  // namespace
 
-// Planted bug M46: by the wall clock, which jumps.
 Instant Expiry::now() const {
-  if (MUTANT("M46")) return Instant(Duration(env_.wall_now().nanoseconds));
+  if (MUTANT("M46", "leases and sessions expire by the wall clock"))
+    return Instant(Duration(env_.wall_now().nanoseconds));
   return env_.now();
 }
 
@@ -117,9 +117,9 @@ MetadataGroup::Premise Expiry::still_silent(Term term, const Signs<Id>& signs, I
   };
 }
 
-// Mutant M524: a leader ends a lease whose signs of life go to another group since a split.
 bool Expiry::judges(metadata::FileHandle upload) const {
-  return group_.state().tables().local().owns(upload.file) || MUTANT("M524");
+  return group_.state().tables().local().owns(upload.file) ||
+         MUTANT("M524", "a leader expires another group's lease");
 }
 
 Task<> Expiry::turn(Term term) {

@@ -73,8 +73,8 @@ Result<proto::ExportPart> Exports::part(const proto::ExportQuestion& question) {
   }
   TRY_VOID(keep(id));
   const auto view = views_.find(id);
-  // Planted bug M317: each group gives its state of the moment at which its turn comes.
-  if (question.position.empty() && MUTANT("M317")) view->second.snapshot = group_.freeze();
+  if (question.position.empty() && MUTANT("M317", "an export does not freeze the groups"))
+    view->second.snapshot = group_.freeze();
   proto::ExportPart part{.id = view->first,
                          .position = question.position,
                          .rows = {},

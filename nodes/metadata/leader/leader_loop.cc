@@ -18,8 +18,7 @@ Task<> LeaderLoop::run() {
   for (;;) {
     co_await group_.leadership();
     term_ = group_.term();
-    // Mutant M3100: a leader goes on with the knowledge of its last term.
-    if (!MUTANT("M3100")) renew_state();
+    if (!MUTANT("M3100", "a leader keeps the state of its last term")) renew_state();
     co_await begin_term();
     while (in_term()) {
       continues_soon_ = false;

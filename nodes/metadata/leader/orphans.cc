@@ -24,8 +24,8 @@ Task<> Orphans::turn(Term) {
 void Orphans::suspect(NodeId node, metadata::StrayShard shard) {
   auto& known = suspected_[node];
   const Name name{shard.block, shard.index, shard.generation};
-  // Mutant M44: the deletion is ordered without a log entry that confirms the orphan.
-  if (MUTANT("M44")) ordered_[node][name] = kAnyPlacement;
+  if (MUTANT("M44", "an orphan is deleted without a log entry"))
+    ordered_[node][name] = kAnyPlacement;
   if (known.size() < kRememberedMax && !ordered_[node].contains(name))
     known.add(name, env_.now() + kGrace);
 }

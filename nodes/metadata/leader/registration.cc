@@ -78,7 +78,7 @@ Task<Result<proto::RegisterReply>> register_chunk_server(MetadataGroup& group, L
   CO_TRY_VOID(co_await wait_for_name(group, liveness, operation));
   // Nothing waits between this barrier and the proposal, so the checks see the latest state.
   CO_TRY_VOID(co_await group.host().read_barrier());
-  if (!request.replace_lost && !MUTANT("M107"))
+  if (!request.replace_lost && !MUTANT("M107", "an empty directory replaces a known server"))
     CO_TRY_VOID(
         metadata::check_blank(group.state().cluster_map(), operation, directories_of(request)));
   CO_TRY_VOID(

@@ -36,7 +36,7 @@ constexpr uint64_t kBytesPerWeight = limits::kBlockBytesDefault / kLargeWeight;
 
 // The block's rank in the queue. Only urgent blocks get 0.
 int rank_of(const repair::Need& need) {
-  if (MUTANT("M112")) return 1;
+  if (MUTANT("M112", "blocks are repaired by age, whatever their margin")) return 1;
   return need.urgent() || !need.salvage.empty() ? 0 : std::max(need.margin, 1);
 }
 
@@ -90,8 +90,7 @@ void Repair::row_changed(const metadata::key::Parsed& key, std::string_view valu
     if (sign < 0 || state == metadata::BlockState::kGarbage ||
         state == metadata::BlockState::kOrdered)
       return;
-    // Mutant M4003: a block that was sound is looked at only by the next survey.
-    if (MUTANT("M4003")) return;
+    if (MUTANT("M4003", "repair ignores an intact block's changed row")) return;
   }
   changed_.insert(block);
 }
@@ -410,7 +409,7 @@ bool Repair::dispatch(size_t looks_max) {
 bool Repair::give(BlockId block, int rank) {
   const auto row = group_.state().tables().block(block);
   const auto& map = group_.state().cluster_map();
-  if (!row || (attempts(block) > 0 && MUTANT("M26"))) {
+  if (!row || (attempts(block) > 0 && MUTANT("M26", "a failed repair is never retried"))) {
     found_.unqueue(block);
     return false;
   }

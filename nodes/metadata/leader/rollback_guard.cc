@@ -88,7 +88,8 @@ std::optional<RollbackGuard::Proof> RollbackGuard::proof_in(const Testimony& tes
   const auto& state = group_.state();
   const placement::Node* witness = state.cluster_map().find(testimony.node);
   const metadata::SettingsRow& row = state.tables().settings();
-  if (row.importing || MUTANT("M166")) return std::nullopt;
+  if (row.importing || MUTANT("M166", "a rollback of the metadata goes unnoticed"))
+    return std::nullopt;
   const Incarnation at = row.settings.incarnation;
   if (witness == nullptr) {
     if (group_.id() != kRootGroup) return std::nullopt;  // its cluster map may lag the root group's

@@ -32,7 +32,7 @@ void add_doubtful(BlockId id, const BlockRow& row, uint32_t index, proto::ShardR
 
 // Older builds report no append logs. So the server is told of each that it must have.
 void ask_for_logs(BlockId id, const BlockRow& row, NodeId node, proto::ShardReportReply& reply) {
-  if (row.is_garbage() || MUTANT("M160")) return;
+  if (row.is_garbage() || MUTANT("M160", "shard reports leave append logs out")) return;
   for (uint32_t i = 0; i < row.shards.size(); ++i) {
     const ShardRow& copy = row.shards[i];
     const bool held = row.unsealed() ? row.append->begun && !copy.lost : copy.durable;

@@ -64,8 +64,7 @@ Task<> Greetings::run() {
       raft_.peers().settle_claims(core().configuration());
     std::set<Address> elsewhere = std::exchange(hearsay_, {});
     elsewhere.insert(seeds_.begin(), seeds_.end());
-    // Mutant M6609: a member without a leader greets only the addresses that the members had.
-    if (core().leader() || MUTANT("M6609")) elsewhere.clear();
+    if (core().leader() || MUTANT("M6609", "a leaderless member ignores --join")) elsewhere.clear();
     auto members = others();
     std::erase_if(members, [&](const raft::Member& member) { return !is_due(member); });
     if (!members.empty()) co_await greet(std::move(members), std::move(elsewhere));

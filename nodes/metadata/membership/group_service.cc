@@ -318,8 +318,8 @@ Task<Result<rpc::Reply>> GroupService::change(rpc::Call call) {
                    name(change.add));
   CO_TRY(wanted, raft::changed(raft::membership_of(core().configuration()), change));
   CO_TRY_VOID(check(wanted));
-  // Mutant M427: nobody asks whether the other groups can spare the server.
-  if (change.remove && core().configuration().is_voter(change.remove) && !MUTANT("M427"))
+  if (change.remove && core().configuration().is_voter(change.remove) &&
+      !MUTANT("M427", "the removal of a metadata server costs a group its majority"))
     CO_TRY_VOID(may_remove_(change.remove, true));
   proto::ChangeGroupReply reply;
   for (auto& line : plan(wanted)) reply.add_plan(std::move(line));
@@ -455,8 +455,8 @@ Task<Result<rpc::Reply>> GroupService::raise_version(rpc::Call call) {
     reply.add_plan(fmt::format("the cluster is at version {} already", now));
     co_return answer(group_.host().applied(), reply);
   }
-  // Mutant M491: only the state machine checks the builds, and it knows those of chunk servers.
-  if (!MUTANT("M491")) CO_TRY_VOID(check_builds(wanted));
+  if (!MUTANT("M491", "an upgrade ignores a server's older build"))
+    CO_TRY_VOID(check_builds(wanted));
   reply.add_plan(fmt::format("version {} becomes {}: all servers understand it", now, wanted));
   reply.add_plan("from then on older builds cannot take part any more");
   if (!request.dry_run())

@@ -54,8 +54,9 @@ bool have_common_want(const std::vector<Want>& some, const std::vector<Want>& ot
 // new quota. The locks of the directory's sum stop that. Later versions take them for the credits.
 void hold_growth(const metadata::StateMachine& view, const metadata::Operation& operation) {
   const auto* set = std::get_if<metadata::SetQuota>(&operation);
-  // Mutant M527: a new quota locks only its row.
-  if (set == nullptr || set->quota == metadata::Quota() || MUTANT("M527")) return;
+  if (set == nullptr || set->quota == metadata::Quota() ||
+      MUTANT("M527", "a group ignores the lock on a new quota"))
+    return;
   std::ignore = view.answer(metadata::UseQuery{.path = set->path}, nullptr);
 }
 
@@ -118,7 +119,9 @@ Task<> Coordinator::run(Nursery& children) {
 Task<Result<bool>> Coordinator::lock_all(Running& running, Plan& plan) {
   // The id has the present term, so only its leader may use it. A deposed leader that tried again
   // would lock and unlock under the id of one of its successor's transactions.
-  if (!group_.leads(running.transaction.id.term) && !MUTANT("M322")) co_return fail(deposed());
+  if (!group_.leads(running.transaction.id.term) &&
+      !MUTANT("M322", "a deposed leader retries a transaction"))
+    co_return fail(deposed());
   // After an upgrade a command may need fewer locks, and its earlier locks could stop all writes.
   const auto version = [this] { return group_.state().settings().cluster_version; };
   const auto is_outdated = [&] { return !plan.only_reads && plan.version != version(); };
@@ -399,8 +402,8 @@ Task<> Coordinator::forget(TransactionId transaction) {
 // After the barrier, every entry of an earlier term is applied or will never be.
 Task<Result<bool>> Coordinator::may_unlock(DecisionQuestion question) {
   if (running_.contains(question.transaction)) co_return false;
-  // Mutant M426: a leader that has not applied its log denies a decision.
-  if (!MUTANT("M426")) CO_TRY_VOID(co_await group_.host().read_barrier());
+  if (!MUTANT("M426", "a leader that has not applied its log denies a decision"))
+    CO_TRY_VOID(co_await group_.host().read_barrier());
   const auto decision = group_.state().tables().local().decision(question.transaction);
   co_return !decision ||
       std::ranges::count(decision->outcomes, question.participant, &metadata::Outcome::group) == 0;
@@ -433,8 +436,8 @@ Task<> Coordinator::finish(metadata::Command command, LogIndex tried_at,
   for (uint32_t most = kStepEntriesMax;; most /= 8) {
     if (limit != nullptr) *limit = std::min(*limit, most);
     const auto as_it_is = [&](const metadata::StateMachine& view) -> Result<metadata::Command> {
-      // Mutant M519: a transaction of the leader goes on after its reason has gone.
-      if (premise && !premise() && !MUTANT("M519"))
+      if (premise && !premise() &&
+          !MUTANT("M519", "a claim ends although it was renewed meanwhile"))
         return fail(Code::kPrecondition, "{} is not due any more",
                     metadata::operation_name(command.operation));
       metadata::read_ahead(view.tables(), command.operation);

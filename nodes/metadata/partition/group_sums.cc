@@ -45,8 +45,8 @@ void add_sums(const proto::GroupStatus& told, metadata::ClusterStatus& status) {
   else if (const auto older = metadata::unpack<metadata::Counters>(told.counters))
     add_list_to(status.counters, sums_as_list(*older));
   status.counters.sessions = sessions;
-  // Mutant M4203: the ledger has only the root group's share.
-  if (!MUTANT("M4203")) add_list_to(status.space, told.space);
+  if (!MUTANT("M4203", "the ledger has only the root group's share"))
+    add_list_to(status.space, told.space);
   status.file_bytes += told.file_bytes;
 }
 

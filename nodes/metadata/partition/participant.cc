@@ -43,8 +43,8 @@ Task<> Participant::ask_coordinator(metadata::TransactionId transaction) {
   request.set_decision(metadata::pack(DecisionQuestion{transaction, group_.id()}));
   const auto answer =
       co_await directory_.ask(transaction.coordinator, std::move(request), kAskCoordinatorLimit);
-  // Mutant M315: a participant gives up a transaction because it takes long.
-  if ((answer && metadata::unpack<bool>(answer->text()).value_or(false)) || MUTANT("M315"))
+  if ((answer && metadata::unpack<bool>(answer->text()).value_or(false)) ||
+      MUTANT("M315", "a participant aborts by its own timeout"))
     (void)co_await take_step(metadata::UnlockRows{transaction});  // retried next round
   asking_.erase(transaction);
 }

@@ -84,8 +84,8 @@ Result<ReadReply> ReadServer::read_now(const ReadRequest& request) {
                   .applied = group_.state().applied(),
                   .clock = tables.settings().trash_clock};
   metadata::Moment moment{.stale = request.stale};
-  // Mutant M401: each group answers as of its own moment.
-  if (!request.stale && !MUTANT("M401")) moment.since = request.since;
+  if (!request.stale && !MUTANT("M401", "groups answer a read as of different moments"))
+    moment.since = request.since;
   Result<void> done;
   const auto hindrance =
       metadata::hindrance_of([&] { done = read(request.wanted, moment, reply); });

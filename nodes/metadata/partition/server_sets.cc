@@ -100,8 +100,7 @@ class CellPlan {
   std::vector<Servers> cells() const {
     Servers rest;
     for (size_t i = 0; i < servers_.size(); ++i) rest.push_back(i);
-    // Mutant M418: groups lie on any three servers.
-    if (MUTANT("M418")) return {rest};
+    if (MUTANT("M418", "groups are placed on any three servers")) return {rest};
     std::multimap<std::pair<size_t, size_t>, Triple, std::greater<>> closest_first;
     for (const Triple& triple : spread_triples(rest))
       closest_first.emplace(closeness(triple), triple);

@@ -27,8 +27,7 @@ Duration commit_time(NodeId leader, std::span<const NodeId> voters, const Server
 
 // The relation has no cycles, so two slow servers never pass a group back and forth.
 inline bool is_much_faster(Duration fast, Duration slow) {
-  // Mutant M455: a sound leader hands over.
-  return 4 * fast + kSlowLeaderMargin <= slow || MUTANT("M455");
+  return 4 * fast + kSlowLeaderMargin <= slow || MUTANT("M455", "a healthy leader hands over");
 }
 
 }  // namespace dogfs::nodes

@@ -39,8 +39,8 @@ RaftHost& HostedGroups::add(GroupId group, raft::Recovered recovered) {
   if (group != kRootGroup) hosted.state = options_.make_state();
   RaftHostOptions options = options_.root;
   options.raft.group = group;
-  // Mutant M295: a member that missed a split waits for a leader who needs its vote.
-  options.raft.votes_while_blank = group != kRootGroup && !MUTANT("M295");
+  options.raft.votes_while_blank =
+      group != kRootGroup && !MUTANT("M295", "a member that missed a split never votes");
   RaftHostParts parts{
       .wal = parts_.wal,
       .snapshots = parts_.snapshots,

@@ -89,8 +89,7 @@ Task<> LeaderPace::watch_commits() {
       co_await check_processor();
     std::vector<RaftHost*> hosts = raft_.groups().hosts();
     const bool suspect = longest >= kSlowLeaderMargin || MUTANT("M455");
-    // Mutant M451: a slow leader keeps leading. So does M30's, whose disk hangs.
-    if (!suspect || MUTANT("M451") || MUTANT("M30")) continue;
+    if (!suspect || MUTANT("M451", "a slow leader keeps leading") || MUTANT("M30")) continue;
     std::erase_if(hosts, [](const RaftHost* host) { return !host->started(); });
     // Links that have just become slow are silent for a round trip. That is no reason to pause.
     if (std::ranges::none_of(hosts, has_voter_to_probe)) continue;
@@ -163,8 +162,8 @@ Task<std::map<GroupId, LeaderPace::Heir>> LeaderPace::find_heirs(std::vector<Raf
       if (!theirs.contains(voter)) continue;
       const Duration other = commit_time(voter, voters, theirs.at(voter).round_trips,
                                          completed(own.syncs, theirs.at(voter).syncs));
-      // Mutant M452: a slow leader hands over to a member that is just as slow.
-      if (is_much_faster(std::max(other, own.syncs.at(voter)), time) || MUTANT("M452"))
+      if (is_much_faster(std::max(other, own.syncs.at(voter)), time) ||
+          MUTANT("M452", "a slow leader hands over to a slow member"))
         faster.push_back(voter);
     }
     if (!faster.empty())

@@ -26,8 +26,8 @@ constexpr Duration kSlowTransferLasts = 1s;
 
 bool computes_much_faster(const ServerTimes& times, NodeId fast, NodeId slow) {
   if (!times.contains(fast) || !times.contains(slow)) return false;
-  // Mutant M4404: a leader hands over although all processors are slow alike.
-  return kSlowProcessorFactor * times.at(fast) <= times.at(slow) || MUTANT("M4404");
+  return kSlowProcessorFactor * times.at(fast) <= times.at(slow) ||
+         MUTANT("M4404", "a leader hands over though all CPUs are slow");
 }
 
 }  // namespace
@@ -37,8 +37,9 @@ bool LeaderPace::was_slow() const {
 }
 
 Task<> LeaderPace::check_processor() {
-  // Mutant M4403: a leader with a slow processor keeps leading.
-  if (env_.now() < next_processor_test_ || MUTANT("M4403")) co_return;
+  if (env_.now() < next_processor_test_ ||
+      MUTANT("M4403", "a leader with a slow processor keeps leading"))
+    co_return;
   std::vector<RaftHost*> hosts = raft_.groups().hosts();
   std::erase_if(hosts, [](const RaftHost* host) { return !host->started() || !host->leading(); });
   std::set<NodeId> peers;

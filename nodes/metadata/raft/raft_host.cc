@@ -39,8 +39,7 @@ std::string describe(const raft::Core& core) {
 raft::PersistRequest image_of(const raft::Core& core) {
   raft::PersistRequest image = core.image();
   if (image.snapshot->configuration.empty()) image.snapshot.reset();  // the group began blank here
-  // Planted bug M294: older records are released though their entries were not written again.
-  if (MUTANT("M294")) image.entries.clear();
+  if (MUTANT("M294", "log records are released without a rewrite")) image.entries.clear();
   return image;
 }
 }  // namespace
@@ -82,8 +81,7 @@ void RaftHost::give_due_ticks(Instant now) {
   const bool leases = core_->options().lease_drift_percent.has_value();
   if (now - next_tick_ >= (leases ? kTicksLate : 0) * options_.tick) {
     next_tick_ = now;
-    // Planted bug M48: nobody says that ticks were lost.
-    if (leases && !MUTANT("M48")) advance(raft::TicksLost{});
+    if (leases && !MUTANT("M48", "Raft is not told of lost ticks")) advance(raft::TicksLost{});
   }
   while (next_tick_ <= now) {
     next_tick_ += options_.tick;
@@ -155,8 +153,7 @@ Task<Result<void>> RaftHost::persist_waiting() {
     for (auto& record : raft::encode_records(core_->options().group, request))
       records.push_back(std::move(record));
   }
-  // Planted bug M5: the log is told durable before it is.
-  if (MUTANT("M5")) step(raft::Persisted{last});
+  if (MUTANT("M5", "entries are acknowledged before their sync")) step(raft::Persisted{last});
   sync_began_ = env_.now();
   CO_TRY(first, co_await make_durable(std::move(records)));
   synced_at_ = env_.now();

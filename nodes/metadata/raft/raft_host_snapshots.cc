@@ -140,8 +140,9 @@ Task<> RaftHost::snapshot_loop() {
 // that is more, so that a large state is not rewritten for few changes.
 bool RaftHost::snapshot_is_due() const {
   if (hibernating()) return false;
-  // Only the log can bring back the part that split off. Planted bug M293: it is compacted.
-  if (parts_.state.unconfirmed_split() && !MUTANT("M293")) return false;
+  // Only the log can bring back the part that split off.
+  if (parts_.state.unconfirmed_split() && !MUTANT("M293", "an unconfirmed split is compacted away"))
+    return false;
   if (newest_is_spoiled_) return true;
   const uint64_t after = std::max(options_.snapshot_after_bytes, snapshot_bytes_ / kLogShare);
   return log_bytes_ >= after + after / kDelayUnit * snapshot_delay_;
@@ -169,8 +170,7 @@ Task<Result<void>> RaftHost::write_snapshot() {
 // A member that has dropped its state takes only a snapshot beyond `above`. It asks at every tick,
 // so a leader with a full disk pauses between its attempts.
 void RaftHost::outdate_snapshot(LogIndex above) {
-  // Mutant M438: the leader waits until its next snapshot is due.
-  if (!above || !leading() || MUTANT("M438")) return;
+  if (!above || !leading() || MUTANT("M438", "a leader keeps an outdated snapshot")) return;
   if (core_->log().snapshot().last.index > above || applied_ <= above ||
       env_.now() - snapshot_ended_at_ < kUntilWrittenAnew)
     return;
@@ -189,9 +189,10 @@ void RaftHost::hibernate(Duration quiet, LogIndex absent_at) {
 }
 
 // A member that the group has taken back counts only once it holds the entry that took it back, and
-// that entry lies beyond `absent_at`. So news of any age is safe. Mutant M437: any news will do.
+// that entry lies beyond `absent_at`. So news of any age is safe.
 void RaftHost::drop_state(LogIndex absent_at) {
-  if (core_->last().index > absent_at && !MUTANT("M437")) return;
+  if (core_->last().index > absent_at && !MUTANT("M437", "a stale report drops a member's state"))
+    return;
   hibernation_ = Hibernation::kDropping;
   advance(raft::DropState{});
   snapshot_wanted_.notify();

@@ -66,9 +66,9 @@ Task<Result<void>> set_log_aside(Env& env, StartBook& starts) {
   co_return co_await set_aside(env, {kWalDirectory, kSnapshotDirectory});
 }
 
-// Planted bug M211: a member may speak in the name of any other.
 bool is_in_own_name(const trust::Principal& sender, const raft::Envelope& envelope) {
-  return !sender.pinned || sender.node == envelope.from.node || MUTANT("M211");
+  return !sender.pinned || sender.node == envelope.from.node ||
+         MUTANT("M211", "a Raft message may name another sender");
 }
 
 }  // namespace

@@ -33,8 +33,8 @@ bool adds_no_label(const metadata::LabelChange& label) {
 bool adds_rows(const metadata::Operation& operation) {
   namespace m = metadata;
   if (m::leader_operation(operation)) return false;
-  // Mutant M4321: removals are refused, too.
-  if (!m::needs_room(operation)) return MUTANT("M4321");
+  if (!m::needs_room(operation))
+    return MUTANT("M4321", "removals are refused while the memory is full");
   if (is_operation_among<m::HoldFile, m::Rename, m::MoveEntry, m::CommitBlocks, m::PlaceLateShards,
                          m::Publish, m::CompleteMultipart, m::ChangeBucket, m::SetQuota,
                          m::SetLayout, m::ChangeKeyRing, m::CreateTreeSnapshot>(operation) ||

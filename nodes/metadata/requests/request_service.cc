@@ -82,8 +82,8 @@ rpc::Reply RequestService::reply(LogIndex index, std::string_view body, bool wit
   if (with_groups) parts_.directory.learn(parts_.group.state().tables().local().slots());
   rpc::Reply out = with_groups ? parts_.directory.reply_with_groups(position, body)
                                : leader_reply(position, body);
-  // Mutant M4323: clients go on making inline files.
-  if (parts_.group.memory_pressure() != MemoryPressure::kNone && !MUTANT("M4323"))
+  if (parts_.group.memory_pressure() != MemoryPressure::kNone &&
+      !MUTANT("M4323", "clients make inline files while memory is short"))
     ask_to_avoid_inline(out);
   return out;
 }
@@ -116,10 +116,10 @@ void RequestService::execute(rpc::Call call, rpc::Responder respond, metadata::C
       join != nullptr && !join->recalled.empty())
     return respond(
         fail(Code::kDenied, "only the leader itself proposes the bytes of joined files"));
-  // Mutant M473: commands are proposed however many wait in the log.
   const Duration commit_time = parts_.group.host().stretched({}, 2);
   if (backlog_.is_full(parts_.env.now(), commit_time) && parts_.group.leading() &&
-      !MUTANT("M473") && rpc::urgency_of(call.method, call.peer) == rpc::Urgency::kRefusable)
+      !MUTANT("M473", "proposals ignore the log's backlog") &&
+      rpc::urgency_of(call.method, call.peer) == rpc::Urgency::kRefusable)
     return respond(fail(rpc::overload_refusal()));
   ++served_;
   execute(std::make_unique<Execution>(std::move(call), std::move(respond), std::move(command)));

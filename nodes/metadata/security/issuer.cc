@@ -58,8 +58,7 @@ Result<void> Issuer::check(const metadata::Operation& operation) const {
   if (const auto* write = std::get_if<metadata::WriteInode>(&operation);
       write != nullptr && write->bytes && write->bytes->packed)
     return check_receipt(*write->bytes->packed);
-  // Mutant M292: the digests of users are believed.
-  if (MUTANT("M292")) return {};
+  if (MUTANT("M292", "users' digests are trusted")) return {};
   const auto* commit = std::get_if<metadata::CommitBlocks>(&operation);
   const auto vouches = [](const metadata::CommittedBlock& block) {
     return block.digest && !block.unproven;
@@ -73,8 +72,7 @@ Result<void> Issuer::check(const metadata::Operation& operation) const {
 }
 
 Result<void> Issuer::check_receipt(const metadata::PackedPayload& put) const {
-  // Mutant M245: a user's file is made of any bytes of a pack.
-  if (MUTANT("M245")) return {};
+  if (MUTANT("M245", "a packed file needs no receipt")) return {};
   const auto signer = signer_of(put.receipt);
   if (!signer) return fail(Code::kDenied, "the packed file has no receipt for its bytes");
   const crypto::Mac* key = trust_->capability_key_for(*signer);
@@ -198,8 +196,8 @@ void Issuer::grant_block(metadata::FileHandle file, metadata::LocatedBlock& bloc
     capability = {.kind = Kind::kTail,
                   .range = {0, limits::kBlockBytesMax},
                   .terms = log_terms(file, block.epoch)};
-  } else if (block.length < block.block_length && !MUTANT("M244")) {
-    // Mutant M244: a file with a part of a block gets the whole block.
+  } else if (block.length < block.block_length &&
+             !MUTANT("M244", "a range's capability covers the whole block")) {
     return grant_part(*layout, block);
   }
   for (metadata::LocatedShard& shard : block.shards) {

@@ -66,8 +66,8 @@ void HeldBlocks::take_candidates(std::vector<metadata::HeldBlock>& batch) {
 
 // Every group has begun a snapshot before it is complete. So without snapshots nobody is asked.
 Task<Result<void>> HeldBlocks::free_unnamed(std::vector<metadata::HeldBlock> batch) {
-  // Mutant M4508: only the block's own group is asked.
-  if (group_.state().tables().local().snapshots().any() && !MUTANT("M4508")) {
+  if (group_.state().tables().local().snapshots().any() &&
+      !MUTANT("M4508", "only a held block's own group is asked for it")) {
     snapshot_call::NamedBlocks asked;
     for (const metadata::HeldBlock& held : batch) asked.blocks.push_back(held.block);
     CO_TRY(replies, co_await calls_.ask_all(std::move(asked)));

@@ -54,8 +54,9 @@ Task<Result<void>> OldRowPruner::end_snapshots() {
   std::vector<metadata::SnapshotNumber> now;
   for (const auto& [number, record] : group_.state().tables().local().snapshots().records)
     now.push_back(number);
-  // Mutant M4515: old rows outlive their snapshots.
-  if (!std::ranges::includes(now, snapshots_) && !MUTANT("M4515")) needs_pass_ = true;
+  if (!std::ranges::includes(now, snapshots_) &&
+      !MUTANT("M4515", "old rows outlive their snapshots"))
+    needs_pass_ = true;
   snapshots_ = {now.begin(), now.end()};
   co_return Result<void>();
 }

@@ -143,13 +143,12 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Begin 
 // beginning at the moment between the two rounds.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Confirm call) {
   CO_TRY_VOID(co_await parts_.group.host().read_barrier());
-  // Mutant M4501: the cut ignores an outcome that is on its way.
-  const bool is_settled = MUTANT("M4501") || co_await outcomes_arrived();
+  const bool is_settled =
+      MUTANT("M4501", "a snapshot ignores transactions' locks") || co_await outcomes_arrived();
   const metadata::SnapshotIndex& own = tables().local().snapshots();
   Reply out = reply();
-  // Mutant M4500: the cut ignores a change after the beginning.
   out.confirmed = is_settled && own.highest == call.number && own.records.contains(call.number) &&
-                  (own.is_steady || MUTANT("M4500"));
+                  (own.is_steady || MUTANT("M4500", "a snapshot ignores concurrent changes"));
   if (!call.freeze) co_return out;
   // An export has more rows than the tree, so none of them may have changed or be about to.
   parts_.exports.close(call.freeze->replaces);
@@ -169,8 +168,8 @@ Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::Releas
 // The transaction that took a block from its last file may have yet to save that file's old row.
 Task<Result<SnapshotServer::Reply>> SnapshotServer::answer(snapshot_call::NamedBlocks call) {
   if (tables().local().partitioned()) CO_TRY_VOID(co_await parts_.group.host().read_barrier());
-  // Mutant M4509: the answer does not wait for it.
-  if (!MUTANT("M4509") && !co_await outcomes_arrived())
+  if (!MUTANT("M4509", "held blocks are reported before pending outcomes") &&
+      !co_await outcomes_arrived())
     co_return fail(Code::kUnavailable, "a transaction keeps rows locked; try again");
   Reply out = reply();
   for (const BlockId block : call.blocks)

@@ -70,14 +70,14 @@ Task<> ClusterClock::check() {
   co_await voted_.wait_for(2 * kClockAnswerLimit);
 }
 
-// Mutant M4310: entries are dated by the leader's own clock.
 WallTime ClusterClock::stamp() const {
-  return offsets_ && !MUTANT("M4310") ? time_at(offsets_->stamp) : env_.wall_now();
+  return offsets_ && !MUTANT("M4310", "entries are dated by the leader's own clock")
+             ? time_at(offsets_->stamp)
+             : env_.wall_now();
 }
 
-// Mutant M4311: ages are judged by the leader's own clock.
 std::optional<WallTime> ClusterClock::trusted() const {
-  if (!in_force() || MUTANT("M4311")) return env_.wall_now();
+  if (!in_force() || MUTANT("M4311", "ages follow the leader's own clock")) return env_.wall_now();
   if (!is_checked() || !offsets_->trusted) return std::nullopt;
   return time_at(*offsets_->trusted);
 }

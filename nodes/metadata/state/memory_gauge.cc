@@ -50,9 +50,10 @@ void MemoryGauge::measure() {
   if (use.bytes == 0) use.bytes = table_bytes_peak_;
   if (limit_bytes_ > 0 && (use.limit_bytes == 0 || limit_bytes_ < use.limit_bytes))
     use.limit_bytes = limit_bytes_;
-  // Mutant M4322: removals give no memory back.
   const bool exhausted = use.bytes >= use.limit_bytes / 100 * kMemoryExhaustedPercent;
-  const uint64_t reusable = exhausted || MUTANT("M4322") ? 0 : table_bytes_peak_ - table_bytes_;
+  const uint64_t reusable = exhausted || MUTANT("M4322", "removals give no memory back")
+                                ? 0
+                                : table_bytes_peak_ - table_bytes_;
   own_ = {.resident_bytes = use.bytes,
           .needed_bytes = std::max(use.bytes - std::min(reusable, use.bytes), table_bytes_),
           .limit_bytes = use.limit_bytes};
@@ -87,8 +88,7 @@ void MemoryGauge::hear(const raft::Member& member, MemoryReading reading) {
 
 MemoryPressure MemoryGauge::pressure(const raft::Configuration& group) {
   MemoryPressure most = pressure_of_reading(own());
-  // Mutant M4320: only the leader's own memory counts.
-  if (MUTANT("M4320")) return most;
+  if (MUTANT("M4320", "only the leader's own memory counts")) return most;
   for (const auto& [member, heard] : others_)
     if (group.is_voter(member) || std::ranges::count(group.learners, member) > 0)
       most = std::max(most, pressure_of_reading(of(member)));

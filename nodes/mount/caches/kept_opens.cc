@@ -40,9 +40,8 @@ Task<> renew_files_in(MountParts& parts, ClusterCalls& calls, InodePointer direc
 
 Task<bool> may_reopen(MountParts& parts, ClusterCalls& calls, InodePointer inode) {
   const auto is_overdue = [&parts](Instant asked) {
-    // Mutant M5404: a file opens from the cache although it may be gone before it is claimed.
     return parts.env.now() - asked >= kRenewalsUnconfirmed * parts.options.renew_every &&
-           !MUTANT("M5404");
+           !MUTANT("M5404", "a cached open gets a file that may be gone");
   };
   if (!keeps_last_open(parts, *inode)) co_return false;
   if (is_overdue(parts.inodes.status_asked(*inode)) && inode->parent &&

@@ -53,9 +53,10 @@ void Fence::add_guards(const Claims::Held& held, metadata::Operation& operation)
   auto* write = std::get_if<metadata::WriteInode>(&operation);
   std::vector<metadata::FileHandle> guards;
   for (const auto& [claim, inode] : held) {
-    if (write != nullptr && write->inode.file == inode->file) write->claim = claim.file;
-    // Mutant M3604: a lock guards only the changes of its own file.
-    else if (guards.size() < guards_max() && !MUTANT("M3604"))
+    if (write != nullptr && write->inode.file == inode->file)
+      write->claim = claim.file;
+    else if (guards.size() < guards_max() &&
+             !MUTANT("M3604", "a lock guards only the changes of its own file"))
       guards.push_back(claim);
   }
   std::visit(

@@ -118,8 +118,8 @@ Task<> FileLocks::run_unlock(Request request, std::shared_ptr<Unlock> unlock,
   const auto& [inode, holder, lock] = request;
   const uint64_t losses = table_.losses(holder->users());
   if (before) co_await before->wait();
-  // Mutant M516: a lock is released before the bytes that it has guarded are committed.
-  for (bool is_committed = MUTANT("M516"); !is_committed;)
+  for (bool is_committed = MUTANT("M516", "a lock is released before its bytes are committed");
+       !is_committed;)
     is_committed = (co_await commit_guarded_changes(request)).has_value();
   if (!holder->granted.empty())
     unlock->outcome = co_await send(request);
@@ -152,9 +152,9 @@ Task<Attempt<>> FileLocks::try_lock(Request request) {
   CO_TRY_VOID(co_await send(request));
   const std::vector<FileLock> before = holder->believed;
   table_.believe(holder, lock);
-  // Mutant M3600: a lock renews the caches of its own file only, and not those of its journal.
   if (const uint64_t uses = inode->foreign_lock_uses;
-      uses > inode->settled_lock_uses && !MUTANT("M3600")) {
+      uses > inode->settled_lock_uses &&
+      !MUTANT("M3600", "the next holder of a lock sees a stale journal")) {
     co_await barrier_.pass(inode);
     inode->settled_lock_uses = std::max(inode->settled_lock_uses, uses);
   }
@@ -165,8 +165,8 @@ Task<Attempt<>> FileLocks::try_lock(Request request) {
     parts_.inodes.outdate(*inode);
     ++inode->foreign_changes;
   }
-  // Mutant M502: the kernel keeps its pages when it gets a lock.
-  if (MUTANT("M502")) inode->invalidated_changes = inode->foreign_changes;
+  if (MUTANT("M502", "the kernel keeps its pages when it gets a lock"))
+    inode->invalidated_changes = inode->foreign_changes;
   co_await calls_.settle_caches(inode);
   if (!holder->is_lost) co_return Attempt<>();
   if (!holder->believed.empty()) holder->believed = before;

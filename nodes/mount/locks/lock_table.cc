@@ -13,8 +13,8 @@ LockTable::LockTable(Handover& handover) : handover_(handover) {
     const HolderPointer holder = holders_[key_of(record)] =
         std::make_shared<LockHolder>(record, slot);
     record.span.claim = {};
-    // Mutant M3601: the holder of a lock is not fenced after a crash of the worker.
-    if (!MUTANT("M3601")) holder->believed = metadata::with_lock({}, record.span);
+    if (!MUTANT("M3601", "the holder of a lock is not fenced after a crash"))
+      holder->believed = metadata::with_lock({}, record.span);
     lose(holder);
   });
 }
@@ -83,9 +83,9 @@ void LockTable::lose(const HolderPointer& holder) {
 }
 
 bool LockTable::is_fenced(uint32_t user) const {
-  // Mutant M3605: a lost lock stops all users of the mount.
   const auto stops = [user](const auto& lost) {
-    return lost.second.contains(user) || MUTANT("M3605");
+    return lost.second.contains(user) ||
+           MUTANT("M3605", "a lost lock stops all users of its mount");
   };
   return handover_.is_evicted || std::ranges::any_of(fenced_, stops);
 }

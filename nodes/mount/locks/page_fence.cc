@@ -14,8 +14,7 @@ bool PageFence::stops(InodeId file) const {
 }
 
 void PageFence::note_unlock(const LockHolder& holder) {
-  // Mutant M3606: stores into a mapping outlast the fence.
-  if (!holder.is_lost || MUTANT("M3606")) return;
+  if (!holder.is_lost || MUTANT("M3606", "stores into a mapping outlast the fence")) return;
   for (const InodeId file : parts_.records.mappable_by(holder.users()))
     suspects_[++last_suspect_] = {holder.record.file.file, file};
 }

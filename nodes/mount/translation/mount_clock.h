@@ -22,10 +22,9 @@ class MountClock {
     heard_ = env_.now();
   }
 
-  // Mutant M4312: a mount believes its own clock.
   WallTime now() const {
     const WallTime own = env_.wall_now();
-    if (!heard_ || MUTANT("M4312")) return own;
+    if (!heard_ || MUTANT("M4312", "a mount trusts its own clock")) return own;
     const Duration behind(cluster_now().nanoseconds - own.nanoseconds);
     const Duration drift = (env_.now() - *heard_) / 100;
     // A change must be dated later than the answer before it, even if no time has passed since.

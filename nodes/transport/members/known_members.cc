@@ -22,8 +22,9 @@ std::vector<Address> KnownMembers::all() const {
 void KnownMembers::learn(ClusterId cluster, std::vector<Address> members,
                          const std::optional<Address>& teller) {
   if (members.size() > kLearnedMax) members.resize(kLearnedMax);
-  // Planted bug M6604: callers keep to the servers that they were given.
-  if (members.empty() || members == learned_ || MUTANT("M6604")) return;
+  if (members.empty() || members == learned_ ||
+      MUTANT("M6604", "callers do not learn of new metadata servers"))
+    return;
   const auto is_alias = [&](const Address& server) {
     return std::ranges::count(given_, server) > 0 && std::ranges::count(members, server) == 0 &&
            std::ranges::count(learned_, server) == 0;

@@ -66,8 +66,7 @@ void RetryBudget::Request::answered() {
 
 Task<bool> RetryBudget::Request::back_off() {
   Env& env = budget_.env_;
-  // Mutant M472: a refused request is sent again at once, and new ones join it.
-  if (MUTANT("M472")) co_return env.now() < last_attempt_;
+  if (MUTANT("M472", "clients retry without a budget")) co_return env.now() < last_attempt_;
   // Requests that were sent together are refused together, and halve the window once.
   if (sent_ > budget_.halved_) {
     const bool limited = env.now() < budget_.limited_until_;

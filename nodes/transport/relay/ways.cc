@@ -34,7 +34,9 @@ constexpr int kQuickPingsToReturn = 2;
 constexpr Duration kRaceEvery = 3s;
 static_assert(Race::kSlow >= kPatienceMin, "a way that lost a race must not count as quick");
 
-bool can_take_detour(rpc::Method method) { return rpc::may_be_relayed(method) && !MUTANT("M461"); }
+bool can_take_detour(rpc::Method method) {
+  return rpc::may_be_relayed(method) && !MUTANT("M461", "no request goes through a relay");
+}
 
 // A deposed leader may still answer other requests, such as that for its own handover.
 bool is_lost_with_leadership(rpc::Method method) {
@@ -267,7 +269,8 @@ std::optional<Address> Ways::conclude(Attempt& attempt) {
     return request.to;
   }
   if (found.relay && found.relay != attempt.relay && !repairing &&
-      can_take_detour(request.method) && !(attempt.relay && MUTANT("M3301"))) {
+      can_take_detour(request.method) &&
+      !(attempt.relay && MUTANT("M3301", "a caller keeps a relay that is unresponsive"))) {
     begin_detour(request.to, *found.relay);
     return request.to;
   }
@@ -283,7 +286,8 @@ Ways::Outcome Ways::finish(Attempt& attempt, Result<rpc::Reply> reply) {
   const bool relayed = attempt.relay.has_value();
   if (relayed) {
     auto unwrapped = rpc::unwrap_outcome(std::move(reply));
-    if (!unwrapped && relay_to(attempt.request.to) == attempt.relay && !MUTANT("M3300"))
+    if (!unwrapped && relay_to(attempt.request.to) == attempt.relay &&
+        !MUTANT("M3300", "a caller keeps a relay that refuses connections"))
       end_detour(attempt.request.to);
     if (!unwrapped) return {.reply = fail(std::move(unwrapped).error()), .relayed = true};
     reply = *std::move(unwrapped);

@@ -183,7 +183,8 @@ class Run {
     lookout_.finish();
     cluster_.turns().judge(violations_);
     workloads_.judge({.verified = verified, .commands = &log.commands(), .log = &log});
-    if (MUTANT("CANARY")) violations_.add(Oracle::kCanary, "the canary sings");
+    if (MUTANT("CANARY", "an oracle fires in every run"))
+      violations_.add(Oracle::kCanary, "the canary sings");
   }
 
   // Checks that no leader was wrongly found slow. SlowWatch checks the chunk servers.

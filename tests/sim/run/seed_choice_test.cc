@@ -25,7 +25,7 @@ std::vector<uint64_t> take_all_seeds(SeedChoice& choice) {
 }
 
 TEST_CASE("a hunt tries each seed that reaches the mutant once, and those with its fault first") {
-  const Mutant mutant{"M", "", {Oracle::kDurability}, "kill"};
+  const Mutant mutant{"M", {Oracle::kDurability}, "kill"};
   SeedChoice choice(mutant);
   choice.add(clean_run_of(1, 100, {}), 50);
   choice.add(clean_run_of(2, 100, {{"kill", 1}}), 1);
@@ -36,7 +36,7 @@ TEST_CASE("a hunt tries each seed that reaches the mutant once, and those with i
 }
 
 TEST_CASE("a hunt waits for a seed that the mutant's oracle judges, but not for ever") {
-  const Mutant mutant{"M", "", {Oracle::kService}, "partition"};
+  const Mutant mutant{"M", {Oracle::kService}, "partition"};
   SeedChoice choice(mutant);
   choice.add(clean_run_of(1, 100, {{"partition", 5}}), 9);
   CHECK(choice.take(true) == std::nullopt);

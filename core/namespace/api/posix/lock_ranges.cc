@@ -23,8 +23,8 @@ bool has_same_owner(const FileLock& one, const FileLock& other) {
 
 bool is_in_the_way(const FileLock& held, const FileLock& wanted) {
   if (wanted.type == LockType::kUnlocked || has_same_owner(held, wanted)) return false;
-  // Mutant M510: equal owners of two mounts are taken for one owner.
-  if (held.owner == wanted.owner && MUTANT("M510")) return false;
+  if (held.owner == wanted.owner && MUTANT("M510", "equal lock owners of two mounts are one owner"))
+    return false;
   return held.whole == wanted.whole && share_bytes(held, wanted) &&
          std::max(held.type, wanted.type) == LockType::kExclusive;
 }
@@ -49,8 +49,8 @@ std::vector<FileLock> with_lock(const std::vector<FileLock>& locks, FileLock wan
       joined.last = std::max(joined.last, lock.last);
     } else {
       if (lock.first < wanted.first) out.emplace_back(lock).last = wanted.first - 1;
-      // Mutant M3602: a lock that is split loses its upper part.
-      if (lock.first < wanted.first && MUTANT("M3602")) continue;
+      if (lock.first < wanted.first && MUTANT("M3602", "a lock that is split loses its upper part"))
+        continue;
       if (lock.last > wanted.last) out.emplace_back(lock).first = wanted.last + 1;
     }
   }

@@ -56,8 +56,9 @@ Result<KeepRules> parse_keep_rules(std::string_view text) {
 
 std::vector<size_t> unkept(const KeepRules& rules, std::span<const WallTime> taken,
                            WallTime trusted) {
-  // Mutant M4600: a schedule without retention keeps only its newest snapshot.
-  std::vector<bool> stays(taken.size(), rules.empty() && !MUTANT("M4600"));
+  std::vector<bool> stays(
+      taken.size(),
+      rules.empty() && !MUTANT("M4600", "a schedule without retention deletes snapshots"));
   for (const KeepRule& rule : rules) {
     std::set<int64_t> periods;
     for (size_t i = taken.size(); i-- > 0 && periods.size() < rule.count;)

@@ -64,8 +64,9 @@ BlockCopy::BlockCopy(Tables& tables, const EntryContext& entry, FileHandle sourc
 FileHandle BlockCopy::share(InodeId home, std::string_view name, const FileRow& copy) {
   if (outdated_) drop_file(tables_, entry_, slot_of(outdated_->home), *outdated_);
   const FileHandle file = upload_ ? *upload_ : allocate_file(tables_, home, name);
-  // Mutant M440: a later step of a copy begins one block too far.
-  const size_t first = upload_ && MUTANT("M440") ? begin_ + 1 : begin_;
+  const size_t first = upload_ && MUTANT("M440", "a later step of a copy begins one block too far")
+                           ? begin_ + 1
+                           : begin_;
   for (size_t i = first; i < end_; ++i) share_block(tables_, row_.extents[i].block, source_, file);
   for (size_t i = first; i < end_; ++i) {
     note_packed(tables_, file, copy, row_.extents[i].block, true);

@@ -154,8 +154,9 @@ void step_in_group(Tables& tables, const EntryContext& entry, Budget& budget) {
        tree = tables.local().next_removal(*tree, true)) {
     const key::Parsed row = *key::parse(*tree);
     const InodeId directory(key::outbox_id_of(row.tail));
-    // Mutant M404: a shared directory is erased before the other groups have swept it.
-    if (!has_no_names(tables, directory) && !MUTANT("M404")) continue;
+    if (!has_no_names(tables, directory) &&
+        !MUTANT("M404", "a shared directory is erased before all sweeps"))
+      continue;
     tables.erase_directory(directory);
     // A tree that was removed before the first split has this row in its parent's slot.
     tables.erase(key::outbox(slot_of(InodeId(row.id)), OutboxKind::kRemoveTree, directory.value));
@@ -220,7 +221,7 @@ void forget_shard(Tables& tables, NodeId node, const DeletedShard& deleted) {
     tables.put(deleted.block, *block);
     return;
   }
-  if (MUTANT("M105")) forget_block(tables, *block);
+  if (MUTANT("M105", "deduplication reuses a block that is garbage")) forget_block(tables, *block);
   tables.erase(key::block(deleted.block));
   tables.erase(key::outbox(slot_of(deleted.block), OutboxKind::kGarbage, deleted.block.value));
 }
@@ -256,7 +257,9 @@ void release(Tables& tables, const EntryContext& entry, BlockId id, BlockRow blo
   if (block.shared) {
     tables.erase(key::referrer(id, file));
     // Check inside the log entry: the file may have been copied since references were counted.
-    if (has_referrers(tables, id) && !MUTANT("M23")) return;
+    if (has_referrers(tables, id) &&
+        !MUTANT("M23", "a block is garbage though a copy refers to it"))
+      return;
     if (block.is_garbage()) return;  // only by the planted bug
   }
   CHECK(!block.is_garbage(), "block {} is referred to and garbage", id);
@@ -304,13 +307,14 @@ void drop_file(Tables& tables, const EntryContext& entry, Slot slot, FileHandle 
   if (row->holds) return end_hold(tables, entry, file, *row);
   if (row->state == FileState::kPublished && tables.settings().serves_mounts) {
     if (survives_by_link(tables, entry, file, *row)) return;
-    // Mutant M511: a file that a mount has just opened goes with its name.
-    row->posix.lingers = !row->pack && !MUTANT("M511");
+    row->posix.lingers =
+        !row->pack && !MUTANT("M511", "a newly opened file is dropped with its name");
     row->posix.place.reset();
     row->posix.changed = entry.wall;
   }
-  // Mutant M475: a pinned file is dropped like any other.
-  row->awaits_readers = row->posix.lingers || (tables.is_pinned(file) && !MUTANT("M475"));
+  row->awaits_readers =
+      row->posix.lingers ||
+      (tables.is_pinned(file) && !MUTANT("M475", "a pinned file is dropped like any other"));
   if (row->awaits_readers) {
     if (row->unsealed()) {  // drop the open block: appends must stop, and it cannot be sealed
       release_extents(tables, entry, file.file, {row->extents.back()}, ReferredBlocks({}), waste);

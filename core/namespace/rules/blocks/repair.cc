@@ -16,7 +16,8 @@ Result<BlockRow> repairable(const Tables& tables, const CommitRepair& operation)
   }
   const bool same = row->state == BlockState::kSealed && !row->has_log() &&
                     row->generation == operation.generation &&
-                    (row->placement_version == operation.placement || MUTANT("M19"));
+                    (row->placement_version == operation.placement ||
+                     MUTANT("M19", "a repair commits over a changed placement"));
   if (same) return *std::move(row);
   return fail(Code::kPrecondition,
               "block {} has changed since its repair began: it is at generation {}, placement {}",

@@ -293,7 +293,8 @@ Response apply(Tables& tables, const EntryContext& entry, const StartUpload& ope
   TRY(to,
       Destination::find(tables, entry, {operation.path, condition, {}}, no_keep, operation.object));
   if (auto refusal = to.refusal()) return *std::move(refusal);
-  if (!operation.encrypted && !to.layout().encryption_key.empty() && !MUTANT("M255"))
+  if (!operation.encrypted && !to.layout().encryption_key.empty() &&
+      !MUTANT("M255", "a plain upload begins in an encrypted directory"))
     return plain_put_refused(to.path());
   if (!has_room_for_lease(tables, LeaseKind::kUpload)) {
     return fail(Code::kUnavailable,

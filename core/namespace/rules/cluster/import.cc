@@ -161,8 +161,7 @@ std::string sealing(const ImportedRow& row) {
   const auto key = key::parse(row.key);
   if (key->tag != Tag::kBlock || !peek_append(row.value)) return row.value;
   auto block = decode<BlockRow>(row.value);
-  // Mutant M479: append blocks stay open.
-  if (!block->unsealed() || MUTANT("M479")) return row.value;
+  if (!block->unsealed() || MUTANT("M479", "an import leaves append blocks open")) return row.value;
   block->state = BlockState::kSealing;
   block->append->epoch = block->append->epoch.next();
   return encode(*block);
@@ -264,7 +263,7 @@ Response apply(Tables& tables, const EntryContext& entry, const BeginImport& ope
   row.former_inline_bytes =
       operation.former_inline_bytes > operation.inline_bytes ? operation.former_inline_bytes : 0;
   settings.trash_seconds = std::min(operation.trash_seconds, limits::kTrashSecondsMax);
-  if (MUTANT("M480")) settings.trash_seconds = 0;  // the trash is emptied after an import
+  if (MUTANT("M480", "an import turns the trash off")) settings.trash_seconds = 0;
   settings.strategy = operation.strategy;
   settings.refuses_stand_ins =
       operation.refuses_stand_ins && settings.cluster_version >= kAgingVersion;

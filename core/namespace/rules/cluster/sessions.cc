@@ -63,7 +63,7 @@ Response answer_once(Tables& tables, const Command& command, SessionRow& session
 }  // namespace
 
 bool serves(const SessionRow& session, const Command& command) {
-  if (!command.clearance || MUTANT("M221")) return true;
+  if (!command.clearance || MUTANT("M221", "a session serves any key")) return true;
   if (session.holder == 0) return command.clearance->adopts;
   return session.holder == command.clearance->holder;
 }
@@ -80,8 +80,9 @@ Response apply(Tables& tables, const EntryContext& entry, const RegisterClient&)
                            .results = 0,
                            .holder = entry.holder};
   tables.put(client, session);
-  const uint32_t inline_bytes =
-      MUTANT("M301") ? settings.inline_bytes_accepted() : settings.settings.inline_bytes;
+  const uint32_t inline_bytes = MUTANT("M301", "new clients get the old inline size")
+                                    ? settings.inline_bytes_accepted()
+                                    : settings.settings.inline_bytes;
   return ClientRegistered{.client = client, .epoch = session.epoch, .inline_bytes = inline_bytes};
 }
 

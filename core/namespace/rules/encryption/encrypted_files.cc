@@ -83,7 +83,8 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
                               std::string_view path) {
   if (!key) {
     const bool refused = stored_bytes > 0 && !layout.encryption_key.empty();
-    if (refused && !MUTANT("M251")) return plain_put_refused(path);
+    if (refused && !MUTANT("M251", "a plain put commits in an encrypted directory"))
+      return plain_put_refused(path);
     return PutBytes{.length = stored_bytes, .segments = {}};
   }
   const auto length = plain_bytes_of(stored_bytes);
@@ -96,7 +97,9 @@ Result<PutBytes> bytes_of_put(const Tables& tables, const LayoutInForce& layout,
 
 Result<> check_encrypted_for(const LayoutInForce& layout, const FileRow& row,
                              std::string_view path) {
-  if (layout.encryption_key.empty() || !row.has_plain_bytes() || MUTANT("M252")) return {};
+  if (layout.encryption_key.empty() || !row.has_plain_bytes() ||
+      MUTANT("M252", "a plain file enters an encrypted directory"))
+    return {};
   return plain_file_refused(path);
 }
 
@@ -111,7 +114,8 @@ Result<> check_encrypted_move(const Tables& tables, const Rename& operation, con
   if (moved.kind == EntryKind::kDirectory)
     TRY_VOID(check_tree_is_encrypted(tables, moved.id, operation.from));
   if (!from.layout.encryption_key.empty() &&
-      (!strict || moved.kind == EntryKind::kDirectory || MUTANT("M387")))
+      (!strict || moved.kind == EntryKind::kDirectory ||
+       MUTANT("M387", "a plain file moves between encrypted directories")))
     return {};
   if (moved.removed && moved.removed->path == operation.to) return {};
   if (moved.kind == EntryKind::kFile)
@@ -125,7 +129,8 @@ Result<> check_encrypted_move(const Tables& tables, const Rename& operation, con
 
 Result<> check_plain_appends(const LayoutInForce& layout, const FileRow& row,
                              std::string_view path) {
-  if (row.pack || (layout.encryption_key.empty() && row.segments.empty()) || MUTANT("M253"))
+  if (row.pack || (layout.encryption_key.empty() && row.segments.empty()) ||
+      MUTANT("M253", "records are appended in an encrypted directory"))
     return {};
   return fail(Code::kPrecondition,
               "records cannot be appended to {}: it is encrypted, or its directory is, and the "
@@ -168,7 +173,8 @@ uint64_t cut_segments(FileRow& row, uint64_t length) {
   while (kept == 0 || length > 0) {
     Segment& segment = row.segments[kept++];
     segment.length = std::min(segment.length, length);
-    if (MUTANT("M254")) segment.written = segment.length;
+    if (MUTANT("M254", "a truncation cuts into an encrypted frame"))
+      segment.written = segment.length;
     length -= segment.length;
     stored += segment.stored_bytes();
   }

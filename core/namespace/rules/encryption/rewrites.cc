@@ -41,13 +41,15 @@ Result<RewrittenFile> rewritten_version(const Tables& tables, const ObjectName& 
 Result<RewrittenFile> find_rewritten(const Tables& tables, const EntryContext& entry,
                                      const PlaceWanted& wanted,
                                      const std::optional<ObjectWrite>& object) {
-  if (entry.asker != nullptr && !MUTANT("M391"))
+  if (entry.asker != nullptr && !MUTANT("M391", "a user may rewrite a file"))
     return fail(Code::kDenied, "user {} may not encrypt existing files; ask an administrator",
                 shown(entry.asker->user));
   TRY(found,
       object ? rewritten_version(tables, object->name) : rewritten_at(tables, entry, wanted.path));
   const Version& old = found.old;
-  if ((old.file_version() != wanted.version && !MUTANT("M384")) || old.row.unsealed())
+  if ((old.file_version() != wanted.version &&
+       !MUTANT("M384", "a rewrite replaces a file that was changed meanwhile")) ||
+      old.row.unsealed())
     return changed_during_rewrite(wanted.path);
   TRY_VOID(check_ordinary_file(old.row, wanted.path, "encrypted in place"));
   if (old.row.posix.claims > 0)
@@ -66,7 +68,8 @@ void link_rewritten(Tables& tables, const EntryContext& entry, const Version& ol
   row.modified = old.row.modified;
   row.attributes = old.row.attributes;
   // Without the label, an ETag follows from the file's id.
-  if (row.attributes.labels.size() < limits::kObjectLabelsMax && !MUTANT("M385"))
+  if (row.attributes.labels.size() < limits::kObjectLabelsMax &&
+      !MUTANT("M385", "a rewrite changes the ETag"))
     set_label(row.attributes.labels, LabelKind::kHeader, kEtagLabel, old.etag());
   DentryRow dentry = old.dentry;
   dentry.id = file.file;

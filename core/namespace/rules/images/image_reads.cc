@@ -89,8 +89,7 @@ void add_file_image(const Tables& tables, Version version, placement::Policy usu
 
   Labels& labels = row.attributes.labels;
   erase_label(labels, LabelKind::kXattr, kRestoredLabel);
-  // Mutant M4705: a file without the label gets another ETag when it is restored.
-  if (!version.is_marker() && !MUTANT("M4705"))
+  if (!version.is_marker() && !MUTANT("M4705", "a restored file gets another ETag"))
     set_label(labels, LabelKind::kHeader, kEtagLabel, version.etag());
   if (const auto retention = retention_of(labels))
     set_label(labels, LabelKind::kXattr, kRetentionLabel,

@@ -112,7 +112,9 @@ uint32_t move_old_versions(Tables& tables, const EntryContext& entry, KeyPlace& 
     // A successor with an earlier time was stored natively, so its time is not when it was written.
     const bool known = successor.nanoseconds >= row.modified.nanoseconds;
     version->dentry.noncurrent_since = known ? successor : entry.wall;
-    const uint64_t at = MUTANT("M176") ? moved + 1 : sequence;
+    const uint64_t at = MUTANT("M176", "the upgrade reverses the order of noncurrent versions")
+                            ? moved + 1
+                            : sequence;
     link_noncurrent(tables, place, version->dentry, version->id(), at);
     successor = row.modified;
   }

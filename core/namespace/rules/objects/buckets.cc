@@ -79,7 +79,8 @@ Response apply(Tables& tables, const EntryContext& entry, const DeleteBucket& op
   uint64_t of_uploads = 0;
   for (const DentryRow& uploads : uploads_directories(tables, bucket.id))
     of_uploads += use_of(tables, uploads).keys;
-  const bool has_versions = use.versions > 0 && !MUTANT("M180");
+  const bool has_versions =
+      use.versions > 0 && !MUTANT("M180", "a bucket with only noncurrent versions can be deleted");
   if (has_versions || use.keys > of_uploads) return refused(ObjectOutcome::kBucketNotEmpty);
   const std::string& name = operation.bucket.name;
   TRY_VOID(check_unlocked(tables, entry, tables.dentry(kRootDirectory, name), name));

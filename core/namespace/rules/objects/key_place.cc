@@ -38,7 +38,7 @@ bool is_only_for_keys(const Tables& tables, InodeId directory) {
                             row.attributes.protection != inherited.protection ||
                             std::ranges::any_of(row.attributes.labels, of_user);
   if (has_admission(tables) && has_label(row.attributes.labels, kGivenLabel)) return false;
-  return !has_settings || MUTANT("M170");
+  return !has_settings || MUTANT("M170", "a quota's directory is removed with its last key");
 }
 
 // One name in this group avoids asking all groups of a striped directory. In a transaction the
@@ -145,7 +145,7 @@ void make_way(Tables& tables, const EntryContext& entry, KeyPlace& place) {
     tables.put(id, row);
     tables.put(parent, name, name_of_directory(id));
     if (!file) continue;
-    if (MUTANT("M111")) {
+    if (MUTANT("M111", "a file is dropped when its name becomes a prefix")) {
       drop_file(tables, entry, slot_of(parent), file->file());
       continue;
     }

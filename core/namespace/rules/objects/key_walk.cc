@@ -69,7 +69,9 @@ void KeyWalk::enter(const Ahead& directory) {
       Ahead stream = directory;
       stream.sign = sign;
       stream.beginning = beginning;
-      if (beginning.empty() && sign != kVersionSign && !MUTANT("M186")) add_shorter_names(stream);
+      if (beginning.empty() && sign != kVersionSign &&
+          !MUTANT("M186", "a listing misses directories with shorter names"))
+        add_shorter_names(stream);
       std::string from = first_wanted(stream);
       go_on(std::move(stream), std::move(from));
     }

@@ -125,7 +125,9 @@ Result<> check_unlocked(const Tables& tables, const EntryContext& entry,
   }
   const auto retention = retention_of(labels);
   const int64_t left = seconds_retained(tables, entry, retention);
-  if (left == 0 || (bypass && (retention->mode == RetentionMode::kGovernance || MUTANT("M187"))))
+  if (left == 0 ||
+      (bypass && (retention->mode == RetentionMode::kGovernance ||
+                  MUTANT("M187", "the bypass of governance lifts a compliance retention"))))
     return {};
   return fail(Code::kDenied, "{} is locked by a {} retention; wait {} seconds, until that ends",
               shown(path), retention_mode_name(retention->mode), left);

@@ -81,7 +81,9 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
       return fail(Code::kInvalid, "the parts are not in ascending order");
     const auto dentry = tables.dentry(upload, part_name(named.number));
     if (!dentry || dentry->kind != EntryKind::kFile) return std::nullopt;
-    if (dentry->id != named.file && !MUTANT("M183")) return std::nullopt;
+    if (dentry->id != named.file &&
+        !MUTANT("M183", "a completion accepts a part that was replaced"))
+      return std::nullopt;
     TRY_VOID(check_unlocked(tables, entry, dentry, operation.to.name.key));
     FileRow part = *tables.file(dentry->file());
     if (!part.content.empty() || part.unsealed() || !part.pieces.empty() ||
@@ -110,8 +112,8 @@ Result<std::optional<JoinedParts>> join_parts(const Tables& tables, const EntryC
 
 std::vector<DentryRow> uploads_directories(const Tables& tables, InodeId bucket) {
   std::vector<DentryRow> out;
-  // Mutant M435: the numbered directories are overlooked.
-  if (!has_numbered_directories(tables) || MUTANT("M435")) {
+  if (!has_numbered_directories(tables) ||
+      MUTANT("M435", "a striped bucket's uploads are overlooked")) {
     if (const auto only = tables.dentry(bucket, kUploads)) out.push_back(*only);
     return out;
   }
@@ -193,7 +195,8 @@ Response apply(Tables& tables, const EntryContext& entry, const CompleteMultipar
   }
   for (const Extent& extent : joined->row.extents)
     note_packed(tables, file, joined->row, extent.block);
-  if (!MUTANT("M184")) end_upload(tables, entry, bucket, write->upload);
+  if (!MUTANT("M184", "a completion leaves its multipart upload open"))
+    end_upload(tables, entry, bucket, write->upload);
   return to.link(tables, entry, file, std::move(joined->row));
 }
 

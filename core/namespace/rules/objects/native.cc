@@ -203,7 +203,8 @@ std::optional<Response> remove_versioned(Tables& tables, const EntryContext& ent
                                          const Remove& operation, const Resolved& target) {
   const bool directory = target.entry && target.entry->kind == EntryKind::kDirectory;
   auto place = versioned_place(tables, operation.path, directory);
-  if (!place || (directory && operation.keep) || (!directory && MUTANT("M185")))
+  if (!place || (directory && operation.keep) ||
+      (!directory && MUTANT("M185", "a native rm makes no delete marker")))
     return std::nullopt;
   return answered(directory ? remove_directory(tables, entry, operation, target, *place)
                             : remove_file(tables, entry, operation, target, *place));

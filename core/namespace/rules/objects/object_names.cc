@@ -114,8 +114,8 @@ bool forget_upload(std::string_view from, FileRow& row) {
 void forget_content(const Tables& tables, FileRow& row) {
   if (tables.settings().settings.cluster_version < kObjectsVersion) return;
   std::erase_if(row.attributes.labels, speaks_of_content);
-  // Mutant M3702: a program keeps its capability when its bytes change.
-  if (!MUTANT("M3702")) row.attributes.protection.drop_capability();
+  if (!MUTANT("M3702", "a file capability survives a write"))
+    row.attributes.protection.drop_capability();
 }
 
 }  // namespace dogfs::metadata

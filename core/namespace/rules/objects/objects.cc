@@ -58,7 +58,7 @@ Response delete_version(Tables& tables, const EntryContext& entry, const DeleteO
                         NamedVersion& found) {
   if (!found.version) return ObjectChanged{.version = operation.name.version};
   const Version& version = *found.version;
-  if (!version.is_directory() && !MUTANT("M181"))
+  if (!version.is_directory() && !MUTANT("M181", "a delete of a version ignores its lock"))
     TRY_VOID(check_unlocked(tables, entry, version.dentry, operation.name.key,
                             operation.bypass_governance));
   TRY_VOID(check_not_awaiting_retention(tables, found.place.bucket(), version.row,
@@ -77,7 +77,7 @@ Result<bool> move_object_to_trash(Tables& tables, const EntryContext& entry, con
   if (current.name == kOwnObject) path.append("/").append(kOwnObject);
   TRY(target, resolve(tables, path));
   TRY(kept, goes_to_trash(tables, target));
-  if (!kept || MUTANT("M182")) return false;
+  if (!kept || MUTANT("M182", "a delete through S3 skips the trash")) return false;
   move_to_trash(tables, entry, target, path);
   return true;
 }

@@ -41,8 +41,8 @@ uint64_t writer_of_appends(const Tables& tables, InodeId directory) {
 void finish_version(Tables& tables, const EntryContext& entry, InodeId directory, FileHandle file,
                     FileRow& row) {
   if (!has_admission(tables) || row.posix.writer == 0) return;
-  // Mutant M3002: a version that its mount does not close gets no retention.
-  if (row.posix.writer == kAppendWriter || !MUTANT("M3002"))
+  if (row.posix.writer == kAppendWriter ||
+      !MUTANT("M3002", "a mount's version escapes the default retention"))
     add_default_retention(tables, entry, bucket_above(tables, directory), row.attributes.labels);
   row.posix.writer = 0;
   tables.resize(directory, file, row);

@@ -52,8 +52,7 @@ class UploadReader {
     for (const auto& [head, uploads] : heads_) {
       if (head != key) break;
       add_uploads(uploads, key, out);
-      // Mutant M436: all uploads of a key are taken to lie in one directory.
-      if (MUTANT("M436")) break;
+      if (MUTANT("M436", "a key's uploads are sought in one directory")) break;
     }
     return out;
   }

@@ -40,7 +40,9 @@ void add_noncurrent(Tables& tables, const EntryContext& entry, const KeyPlace& p
   const uint64_t own = sequence_of_id(id);
   const bool fits = own > last && own <= sequence_of_entry(tables, entry);
   DentryRow dentry = name_of_file(version.dentry.file());
-  dentry.noncurrent_since = MUTANT("M172") ? version.row.modified : entry.wall;
+  dentry.noncurrent_since = MUTANT("M172", "a noncurrent version ages from its creation")
+                                ? version.row.modified
+                                : entry.wall;
   link_noncurrent(tables, place, std::move(dentry), id, fits ? own : last + 1);
 }
 
@@ -91,8 +93,9 @@ std::string unused_id(const Tables& tables, const EntryContext& entry, const His
 
 // A copy takes the version's name, so that no other name of the file leads to the version.
 void separate_from_links(Tables& tables, const EntryContext& entry, Version& version) {
-  // Mutant M3003: a noncurrent version stays a hard link, and changes with its file.
-  if (!has_admission(tables) || !version.row.posix.is_linked() || MUTANT("M3003")) return;
+  if (!has_admission(tables) || !version.row.posix.is_linked() ||
+      MUTANT("M3003", "a hard link changes a noncurrent version"))
+    return;
   NewVersion copy = share_bytes(tables, version.followed(tables), version.directory, version.name);
   set_label(copy.row.attributes.labels, LabelKind::kHeader, kEtagLabel, version.etag());
   const FileHandle linked = version.dentry.file();
@@ -153,7 +156,9 @@ bool comes_as_null(const KeyPlace& place, std::string_view id) {
 }
 
 bool stays(const KeyPlace& place, const Version& current, std::string_view id) {
-  if (place.versioning == Versioning::kSuspended && MUTANT("M173")) return false;
+  if (place.versioning == Versioning::kSuspended &&
+      MUTANT("M173", "suspended versioning overwrites a version with an id"))
+    return false;
   return place.keeps_versions() && !(comes_as_null(place, id) && current.id() == kNullVersion);
 }
 
@@ -178,7 +183,7 @@ ObjectChanged add_version(Tables& tables, const EntryContext& entry, KeyPlace& p
   Labels& labels = version.row.attributes.labels;
   erase_label(labels, LabelKind::kXattr, kMarkerLabel);
   set_version_id(labels, id);
-  if (version.lockable && !MUTANT("M174"))
+  if (version.lockable && !MUTANT("M174", "a new version gets no default retention"))
     add_default_retention(tables, entry, tables.bucket(place.bucket()), labels);
   tables.put(version.file, version.row);
   link_current(tables, place, version.file);
@@ -212,7 +217,9 @@ void remove_version(Tables& tables, const EntryContext& entry, KeyPlace& place,
   destroy(tables, entry, place, version);
   const History history(tables, place);
   const auto next = history.current() ? std::nullopt : history.newest_noncurrent();
-  if (!next || next->is_marker() || (version.is_marker() && MUTANT("M175"))) return;
+  if (!next || next->is_marker() ||
+      (version.is_marker() && MUTANT("M175", "removing a delete marker restores no version")))
+    return;
   unlink_name(tables, next->directory, next->name, next->dentry);
   make_way(tables, entry, place);
   link_current(tables, place, next->dentry.file());

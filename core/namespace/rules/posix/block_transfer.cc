@@ -59,8 +59,9 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
       kept.extents += share.extents;
       is_split = is_split || share.bytes < row.length;
     }
-    // Mutant M500: a block that a write has split is freed, although the file keeps parts of it.
-    if (is_split && !row.shared && !block.had.empty() && MUTANT("M500")) kept = {};
+    if (is_split && !row.shared && !block.had.empty() &&
+        MUTANT("M500", "a block that a write has split is freed"))
+      kept = {};
     // A copy out of a tree snapshot has to find the block's new holder.
     if (!row.shared && !block.had.empty() && kept.extents == 1 && !is_split &&
         !tables.local().snapshots().any())
@@ -69,8 +70,9 @@ void BlockTransfer::settle(Tables& tables, const EntryContext& entry, Waste wast
     for (const auto& [holder, share] : block.had)
       if (kept.extents == 0 || (row.shared && !block.has.contains(holder)))
         release_extents(tables, entry, holder.file, {{.block = id}}, ReferredBlocks({}), waste);
-    // Mutant M3400: a block with overwritten bytes never enters the list of sparse blocks.
-    if (kept.extents == 0 || !is_split || row.pack || MUTANT("M3400")) continue;
+    if (kept.extents == 0 || !is_split || row.pack ||
+        MUTANT("M3400", "a mostly overwritten block is never compacted"))
+      continue;
     if (row.append || !count_live_bytes(tables, id, {}))
       note_cut_block(tables, id, block.has.begin()->first);
   }

@@ -71,8 +71,7 @@ Result<InodeChanged> lock_file(Tables& tables, const EntryContext& entry,
   if (locks != row.posix.locks || keeps_lapsed_locks(tables)) {
     row.posix.locks = std::move(locks);
     if (keeps_lapsed_locks(tables)) ++row.posix.lock_changes;
-    // Mutant M3603: a lock is regained although another owner has held it meanwhile.
-    if (!MUTANT("M3603"))
+    if (!MUTANT("M3603", "a lock is regained although another owner had it"))
       std::erase_if(row.posix.lapsed_locks,
                     [&](const FileLock& lapsed) { return is_in_the_way(lapsed, lock); });
     tables.put(operation.file, row);

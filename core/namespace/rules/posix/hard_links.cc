@@ -18,8 +18,9 @@ void follow_link(const Tables& tables, Resolved& place) {
 }
 
 bool survives_by_link(Tables& tables, const EntryContext& entry, FileHandle file, FileRow row) {
-  // Mutant M508: a file goes with its first name.
-  if (!row.posix.is_linked() || (!row.posix.link && MUTANT("M508"))) return false;
+  if (!row.posix.is_linked() ||
+      (!row.posix.link && MUTANT("M508", "a linked file is dropped with its first name")))
+    return false;
   const bool was_first = !row.posix.link;
   const FileHandle link = was_first ? row.posix.links.back() : file;
   if (!was_first) {

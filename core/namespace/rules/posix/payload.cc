@@ -110,8 +110,8 @@ Result<> Payload::find_copied(const Tables& tables, const EntryContext& entry,
                                          : needs_key && part.piece.has_bytes();
     // Inline bytes would make the rows of a large file large.
     if (unfit || !part.content.empty()) obstacle_ = Obstacle::kCrossDevice;
-    // Mutant M3001: a copied range shares blocks that are weaker than its directory.
-    if (weakest_policy(tables, layout.policy, part.extents) != layout.policy && !MUTANT("M3001"))
+    if (weakest_policy(tables, layout.policy, part.extents) != layout.policy &&
+        !MUTANT("M3001", "a mount's range copy shares weaker blocks"))
       obstacle_ = Obstacle::kCrossDevice;
     weight += part.weight();
     stretches_.push_back(std::move(part));

@@ -63,8 +63,8 @@ PieceTree::Node& PieceTree::open(const Node& parent, Item& item) {
   if (item.opened) return *item.opened;
   const FileHandle span = item.stretch.piece.span;
   const FileRow row = *tables_.file(span);
-  // Mutant M506: a write changes a span that a copy or a version has, too.
-  const bool owned = parent.owned && (row.posix.sharers == 1 || MUTANT("M506"));
+  const bool owned = parent.owned && (row.posix.sharers == 1 ||
+                                      MUTANT("M506", "a write changes a span that a copy shares"));
   if (owned) taken_apart_.insert(span);
   item.opened = std::make_unique<Node>(read(span, row, owned));
   return *item.opened;
@@ -72,8 +72,9 @@ PieceTree::Node& PieceTree::open(const Node& parent, Item& item) {
 
 void PieceTree::keep_for_pins() {
   std::vector<HeldBytes>& held = row_.posix.held;
-  // Mutant M507: a download loses its bytes to a write.
-  if (held.empty() || held.back().cuts != row_.cuts || MUTANT("M507")) return;
+  if (held.empty() || held.back().cuts != row_.cuts ||
+      MUTANT("M507", "a download loses its bytes to a write"))
+    return;
   const FileRow kept{.state = FileState::kSpan,
                      .policy = row_.policy,
                      .extents = row_.extents,

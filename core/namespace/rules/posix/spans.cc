@@ -48,8 +48,7 @@ bool release_pin(Tables& tables, const EntryContext& entry, InodeId pin, const F
                  FileRow& row) {
   if (pin_row.lease() == LeaseKind::kClaim) {
     --row.posix.claims;
-    // Mutant M505: the locks of a dead mount stay.
-    if (!MUTANT("M505")) end_locks(tables, entry, pin, row.posix);
+    if (!MUTANT("M505", "the locks of a dead mount stay")) end_locks(tables, entry, pin, row.posix);
     return true;
   }
   const auto held = std::ranges::find(row.posix.held, pin_row.cuts - 1, &HeldBytes::cuts);

@@ -127,9 +127,8 @@ class FileWrite {
   bool is_counted() const { return found_.standing != kNameless && !is_noncurrent(); }
 
   Result<Obstacle> check(const WriteLayout& layout) {
-    // Mutant M501: a mount writes after it has lost its claim.
     if (operation_.claim && !holds_claim(tables_, entry_, file_, operation_.claim) &&
-        !MUTANT("M501"))
+        !MUTANT("M501", "a mount writes after it has lost its claim"))
       return Obstacle::kClaimLost;
     if (found_.is_stale()) return Obstacle::kStale;
     if (operation_.bytes && operation_.closes && operation_.writer == 0 &&
@@ -207,8 +206,8 @@ class FileWrite {
   // A merge makes no version, so it must not touch the bytes of a finished version.
   bool may_merge(uint64_t length) const {
     const ContentChange& change = *operation_.bytes;
-    // Mutant M509: a merge brings back bytes that another mount has overwritten.
-    const bool same = change.merges == contents_at(file_.file, row_.cuts) || MUTANT("M509");
+    const bool same = change.merges == contents_at(file_.file, row_.cuts) ||
+                      MUTANT("M509", "a merge brings back overwritten bytes");
     return same && length == row_.length() && !change.length && !change.hole &&
            (!key_ || is_own_version_) && !is_noncurrent();
   }
@@ -254,7 +253,7 @@ class FileWrite {
     const bool only_closes = !operation_.bytes && operation_.change == AttributeChange();
     row_.attributes = std::move(attributes_);
     if (!only_closes) {
-      if (!operation_.bytes || !MUTANT("M3401"))
+      if (!operation_.bytes || !MUTANT("M3401", "a write in place keeps the modification time"))
         row_.modified = operation_.change.modified.value_or(operation_.bytes ? now : row_.modified);
       // Programs assume that a file is unchanged while its ctime is, so the ctime must differ.
       const bool repeats = now == before && now.nanoseconds < INT64_MAX;
@@ -262,8 +261,8 @@ class FileWrite {
       if (row_.posix.changed == row_.modified) row_.posix.changed.reset();
       ++row_.changes;
     }
-    // Mutant M3007: a file that was put keeps its ETag when a mount changes its bytes.
-    if (operation_.bytes && !MUTANT("M3007")) forget_content(tables_, row_);
+    if (operation_.bytes && !MUTANT("M3007", "a write in place keeps the ETag of a put"))
+      forget_content(tables_, row_);
     if (operation_.bytes && !operation_.change.mode && row_.attributes.mode &&
         entry_.asker != nullptr && !entry_.asker->root)
       row_.attributes.mode = without_set_id_bits(*row_.attributes.mode);

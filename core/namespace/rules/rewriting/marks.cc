@@ -63,9 +63,9 @@ class BlockMarker {
       const bool may_weaken =
           may_weaken_ && first && !(block->shared && tables_.local().snapshots().any());
       if (present.is_weaker_than(policy_) || ((alone || shared_too_) && (!weakens || may_weaken))) {
-        // Mutant M4101: a shared block is weakened for one of its files.
-        const bool checks =
-            block->shared && !alone && !MUTANT("M4101") && (weakens || block->unchecked_from);
+        const bool checks = block->shared && !alone &&
+                            !MUTANT("M4101", "a shared block is weakened for one of its files") &&
+                            (weakens || block->unchecked_from);
         set_block_mark(tables_, *block, policy_, checks ? std::optional(InodeId()) : std::nullopt);
         rows.blocks[id] = *block;
       }

@@ -128,8 +128,9 @@ std::vector<Extent> redirected(const FileRow& row, const RangesByBlock& moved, B
       const uint64_t end = std::min(offset + range.length, rest.block_offset + rest.length);
       if (begin >= end) continue;
       take(begin - rest.block_offset, rest.block, rest.block_offset);
-      // Mutant M104: every range of a file is taken to begin the new block.
-      take(end - begin, to, (MUTANT("M104") ? 0 : range.to_offset) + begin - offset);
+      take(end - begin, to,
+           (MUTANT("M104", "moved bytes are sought at their block's start") ? 0 : range.to_offset) +
+               begin - offset);
     }
     take(rest.length, rest.block, rest.block_offset);
   }
@@ -149,8 +150,7 @@ std::optional<FileRow> moved_row(const Tables& tables, FileRow row, const Ranges
   std::vector<Extent> extents = redirected(row, moved, to);
   if (extents == row.extents || extents.size() > limits::kFileBlocksMax) return std::nullopt;
   row.extents = std::move(extents);
-  // Mutant M4104: a move makes a new version of the file.
-  if (MUTANT("M4104")) ++row.changes;
+  if (MUTANT("M4104", "a move changes the version of a file")) ++row.changes;
   return row;
 }
 
@@ -212,8 +212,9 @@ bool count_live_bytes(Tables& tables, BlockId id, FileHandle file) {
 }
 
 void note_cut_block(Tables& tables, BlockId block, FileHandle file) {
-  // Mutant M4100: the bytes that a truncation cuts off are never freed.
-  if (MUTANT("M4100") || tables.block(block)->pack) return;
+  if (MUTANT("M4100", "bytes that a truncation cuts off are never freed") ||
+      tables.block(block)->pack)
+    return;
   if (tables.settings().settings.cluster_version < kAgingVersion ||
       !count_live_bytes(tables, block, file))
     tables.store().note_cut(block, file);

@@ -32,8 +32,7 @@ Result<> check_present(const Tables& tables, const std::vector<ShardRow>& shards
 
 uint32_t shards_to_replace(const Tables& tables, const BlockRow& block,
                            const placement::Policy& policy) {
-  // Mutant M4103: a rewrite settles for the shards that a put needs.
-  if (MUTANT("M4103")) return policy.min_shards();
+  if (MUTANT("M4103", "a recoded block survives fewer losses")) return policy.min_shards();
   const uint32_t present = present_shards(tables, block.shards);
   const uint32_t margin = present - std::min(present, block.policy.data_shards());
   return std::clamp(policy.data_shards() + margin, policy.min_shards(), policy.width());

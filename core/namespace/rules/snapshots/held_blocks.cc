@@ -28,9 +28,8 @@ Response apply(Tables& tables, const EntryContext& entry, const FreeHeldBlocks& 
   for (const auto& [id, since] : operation.blocks) {
     auto block = tables.local().owns_slot(slot_of(id)) ? tables.block(id) : std::nullopt;
     if (!block || block->state != BlockState::kSealed) continue;
-    // Mutant M4510: freeing ignores a copy out of a snapshot.
     if ((block->held_since == 0 || block->held_since != since || has_referrers(tables, id)) &&
-        !MUTANT("M4510"))
+        !MUTANT("M4510", "freeing ignores a copy out of a snapshot"))
       continue;
     block->held_since = 0;
     make_garbage(tables, entry, id, *std::move(block), Waste::kRemoved);

@@ -157,8 +157,8 @@ Response apply(Tables& tables, const EntryContext& entry, const DeleteTreeSnapsh
                 "snapshot {} of {} was created with --keep-until, and cannot be deleted for "
                 "another {} seconds",
                 shown(found->second.name), shown(found->second.path), left);
-  // Mutant M5703: an export does not keep the blocks of a snapshot that is deleted after it.
-  if (found->second.origin != SnapshotOrigin::kExport && !MUTANT("M5703"))
+  if (found->second.origin != SnapshotOrigin::kExport &&
+      !MUTANT("M5703", "an export loses the blocks of a deleted snapshot"))
     keep_for_exports(tables, operation.number);
   tables.store().put_row(key::tree_snapshot(operation.number), std::nullopt);
   return Done{};

@@ -36,8 +36,8 @@ std::set<InodeId> directories_of_links(const Tables& tables, const FileRow& row)
 
 // The nearest directory above the name that has a quota of bytes; 0: none.
 InodeId nearest_byte_quota(const Tables& tables, const Resolved& place) {
-  // Mutant M3004: a hard link passes a quota.
-  if (!has_admission(tables) || !any_quota(tables) || MUTANT("M3004")) return {};
+  if (!has_admission(tables) || !any_quota(tables) || MUTANT("M3004", "a hard link passes a quota"))
+    return {};
   for (const InodeId above : directories_from(tables, place.parent()))
     if (tables.directory(above)->quota.bytes) return above;
   return {};
@@ -141,8 +141,9 @@ placement::Policy weakest_policy(const Tables& tables, placement::Policy policy,
 Result<> admit_shared(const Tables& tables, const LayoutInForce& layout, const FileRow& source,
                       std::span<const Extent> extents, std::string_view path) {
   TRY_VOID(check_encrypted_for(layout, source, path));
-  // Mutant M3000: a copy shares blocks that are weaker than its directory.
-  if (!has_admission(tables) || MUTANT("M3000")) return {};
+  if (!has_admission(tables) ||
+      MUTANT("M3000", "a copy shares blocks that are weaker than its directory"))
+    return {};
   const bool has_all = source.spans().empty() && extents.size() == source.extents.size();
   const placement::Policy stored =
       weakest_policy(tables, has_all ? layout.policy : source.policy, extents);

@@ -207,8 +207,8 @@ Result<FileRow> joined(const Tables& tables, const Found& target,
 Result<FileRow> joined_with_recall(const Tables& tables, Recall& recall, Found& target,
                                    std::vector<Found>& sources) {
   auto as_stored = joined(tables, target, sources);
-  // Mutant M5700: a small file in blocks joins no inline file.
-  if (as_stored || tables.settings().settings.cluster_version < kAgingVersion || MUTANT("M5700"))
+  if (as_stored || tables.settings().settings.cluster_version < kAgingVersion ||
+      MUTANT("M5700", "concat refuses inline plus small block files"))
     return as_stored;
   // The last append block tells the next primary which records were stored.
   if (std::ranges::count(target.row.extents, target.row.last_append, &Extent::block) == 0)
@@ -361,8 +361,9 @@ Response apply(Tables& tables, const EntryContext& entry, const Concatenate& ope
   Recall recall(operation.recalled);
   TRY(row, joined_with_recall(tables, recall, target, sources));
   TRY_VOID(check_quota_of_join(tables, target, sources));
-  // Mutant M5701: files are joined before the leader has read their bytes.
-  if (!recall.is_complete() && !MUTANT("M5701")) return Unfinished{.unread = recall.ranges()};
+  if (!recall.is_complete() &&
+      !MUTANT("M5701", "small files are joined before their bytes are read"))
+    return Unfinished{.unread = recall.ranges()};
 
   if (!recall.ranges().empty()) {
     store_recalled(tables, entry, target.file, target.row);

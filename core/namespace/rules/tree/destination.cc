@@ -34,7 +34,8 @@ Result<Destination> Destination::find(const Tables& tables, const EntryContext& 
   }
   TRY(target, file_place(tables, entry, wanted));
   out.target_ = std::move(target);
-  if (!MUTANT("M179")) out.key_ = versioned_place(tables, wanted.path);
+  if (!MUTANT("M179", "a native put makes no version"))
+    out.key_ = versioned_place(tables, wanted.path);
   return out;
 }
 
@@ -121,8 +122,8 @@ Result<InodeAttributes> Destination::attributes(const Tables& tables, const Entr
   // S3 cannot name a mode, so a put of an object has one only from the source of a copy.
   const bool is_copy = of_other_file || (origin == Origin::kRequest && object_ && asked.mode);
   const bool keeps_rights = is_copy || (origin == Origin::kRequest && !asked.mode);
-  // Mutant M3005: a put of an object resets the file's owner and mode.
-  if (has_admission(tables) && keeps_rights && !(object_ && MUTANT("M3005")))
+  if (has_admission(tables) && keeps_rights &&
+      !(object_ && MUTANT("M3005", "PutObject resets the owner and the mode")))
     if (const auto old = replaced_row(tables)) keep_rights(entry.asker, *old, is_copy, asked);
   if (keep_ && !object_)
     version_ = find_label(asked.labels, LabelKind::kXattr, kVersionLabel).value_or("");

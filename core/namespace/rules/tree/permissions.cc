@@ -207,8 +207,8 @@ InodeAttributes made_by(const Asker* asker, InodeAttributes attributes) {
 }
 
 void inherit_acl(const Tables& tables, InodeId directory, EntryKind kind, InodeAttributes& inode) {
-  // Mutant M3701: a new file ignores the default ACL of its directory.
-  if (!has_default_acl(tables, directory) || !inode.protection.acl.empty() || MUTANT("M3701"))
+  if (!has_default_acl(tables, directory) || !inode.protection.acl.empty() ||
+      MUTANT("M3701", "a new file ignores its directory's default ACL"))
     return;
   const InodeAttributes above = tables.directory(directory)->attributes;
   const bool is_directory = kind == EntryKind::kDirectory;

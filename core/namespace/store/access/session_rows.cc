@@ -55,8 +55,8 @@ std::optional<SessionRow> session_for(Tables& tables, const Command& command) {
              .results = 0,
              .holder = holder};
   }
-  // Mutant M314: a request that is older than the session is applied.
-  if (!found || (command.route->seen.value + 1 < found->epoch.value && !MUTANT("M314")))
+  if (!found || (command.route->seen.value + 1 < found->epoch.value &&
+                 !MUTANT("M314", "a request that is older than its session is applied")))
     return std::nullopt;
   if (!leases.session(command.client)) tables.put(command.client, *found);
   return found;

@@ -34,8 +34,7 @@ bool has_credit(const Tables& tables, InodeId directory, const Credit& growth) {
 bool spend_credit(Tables& tables, InodeId directory, const Credit& growth) {
   if (!has_credit(tables, directory, growth)) return false;
   const Credit spent = limited_part(growth, tables.unguarded().usage().quotas().at(directory));
-  // Mutant M403: a group uses its credit again and again.
-  if (spent == Credit() || MUTANT("M403")) return true;
+  if (spent == Credit() || MUTANT("M403", "a group uses its credit again and again")) return true;
   const Credit left = group_credit(tables, tables.local().slots().group(), directory);
   put_credit(tables, tables.local().slots().group(), directory,
              {left.bytes - spent.bytes, left.entries - spent.entries});

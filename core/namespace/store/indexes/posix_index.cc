@@ -35,7 +35,8 @@ void PosixIndex::account_name(const key::Parsed& parsed, std::string_view value,
 
 void PosixIndex::account_file(FileHandle file, std::string_view value, int sign) {
   if (peek_file_state(value) != FileState::kDropped) return;
-  if (sign < 0 || (must_decode<FileRow>(value).posix.lingers && !MUTANT("M3403")))
+  if (sign < 0 || (must_decode<FileRow>(value).posix.lingers &&
+                   !MUTANT("M3403", "a removed file lingers for ever")))
     keep_in(lingering_, sign, file);
 }
 

@@ -64,11 +64,11 @@ void UsageIndex::account(InodeId directory, const DirectoryRow& row, bool is_upl
   known.traits.layout = row.layout();
   known.traits.has_default_acl = !row.attributes.protection.default_acl.empty();
   constexpr uint16_t kAllEnter = 0111;
-  // Mutant M5307: a directory stays open after its mode was changed.
   known.traits.lets_all_enter =
       (row.attributes.protection.acl.empty() &&
        (row.attributes.mode.value_or(kAllEnter) & kAllEnter) == kAllEnter) ||
-      (known.traits.lets_all_enter && MUTANT("M5307"));
+      (known.traits.lets_all_enter &&
+       MUTANT("M5307", "a directory stays open after its mode was changed"));
   known.traits.implied = has_label(row.attributes.labels, kImpliedLabel);
 }
 

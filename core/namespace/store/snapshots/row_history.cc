@@ -42,8 +42,7 @@ void keep_old_row(RowStore& store, const std::string& key, std::optional<std::st
   Cursor at = store.tree().seek(old);
   if (!at.valid() || !key::is_same_old_key(old, at.key())) {
     const std::string value = encode(as_old_row(LocalRows(store), must_parse(key), before));
-    // Mutant M4503: a new name saves no absence.
-    if (value.empty() && MUTANT("M4503")) return;
+    if (value.empty() && MUTANT("M4503", "a new name appears in older snapshots")) return;
     return store.write_old_row(old, value);
   }
   // A row that was created after the newest snapshot leaves no old row when erased.
@@ -92,12 +91,14 @@ bool save_old_rows(RowStore& store, const std::string& key, const key::Parsed& p
   }
   const bool stays = is_in_snapshots(parsed.tag, after);
   if (is_mark || (!stays && !is_in_snapshots(parsed.tag, before))) return false;
-  // Mutant M4502: the outcome of a transaction saves no old row.
   const auto is_locked = [&](const auto& lock) { return lock.second.claim.exclusive.around(key); };
-  if (std::ranges::any_of(rows.groups().locks(), is_locked) && MUTANT("M4502")) return true;
+  if (std::ranges::any_of(rows.groups().locks(), is_locked) &&
+      MUTANT("M4502", "the outcome of a transaction saves no old row"))
+    return true;
   keep_old_row(store, key, before, !stays);
-  // Mutant M5702: a snapshot names the storage policy from before a conversion.
-  if (parsed.tag != Tag::kFile || !stays || MUTANT("M5702")) return true;
+  if (parsed.tag != Tag::kFile || !stays ||
+      MUTANT("M5702", "a snapshot names the policy from before a conversion"))
+    return true;
   const placement::Policy policy = peek_file_policy(*after);
   // A copy that returns to this group may have got a weaker storage policy elsewhere.
   if (before ? policy.is_weaker_than(peek_file_policy(*before)) : !rows.owns(file_in(parsed).file))

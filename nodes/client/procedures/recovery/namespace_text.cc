@@ -74,8 +74,8 @@ Protection protection_of(const Line& line) {
 void add_attributes(const InodeAttributes& from, json& line) {
   if (!from.owner.empty()) line["owner"] = bytes_to_json(from.owner);
   if (!from.group.empty()) line["group"] = bytes_to_json(from.group);
-  // Mutant M3201: the text of an export lacks the modes.
-  if (from.mode && !MUTANT("M3201")) line["mode"] = *from.mode;
+  if (from.mode && !MUTANT("M3201", "the text of an export lacks the modes"))
+    line["mode"] = *from.mode;
   if (from.accessed) line["accessed"] = from.accessed->nanoseconds;
   add_protection(from.protection, line);
   for (const Label& label : from.labels) {

@@ -37,8 +37,11 @@ Task<Result<std::vector<TargetParent>>> plan_parents(nodes::Client& client, Rest
       co_return fail(Code::kPrecondition, "{} is not a directory; move the file away",
                      metadata::shown(path));
     images.push_back(found ? found->image : rules.in_place() ? saved[depth] : plain);
-    // Mutant M6711: a missing parent returns without its mode.
-    parents.push_back({path, !found && MUTANT("M6711") ? plain : images.back(), !found});
+    parents.push_back({path,
+                       !found && MUTANT("M6711", "a missing parent returns without its mode")
+                           ? plain
+                           : images.back(),
+                       !found});
   }
   const metadata::EntryImage& saved_bucket = saved.size() > 1 ? saved[1] : top;
   if (parents.size() > 1) {
@@ -62,8 +65,7 @@ Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::str
                                             .name = is_routine ? "before-mirror" : "before-restore",
                                             .origin = metadata::SnapshotOrigin::kRestore};
   // Deleting comes first, so that a full list of snapshots cannot stop a standby.
-  // Mutant M6715: the snapshots of a standby pile up.
-  if (is_routine && !MUTANT("M6715")) {
+  if (is_routine && !MUTANT("M6715", "the snapshots of a standby pile up")) {
     CO_TRY(all, co_await nodes::list_tree_snapshots(client));
     for (const metadata::TreeSnapshot& old : all) {
       if (old.origin != wanted.origin || old.path != directory ||

@@ -150,8 +150,7 @@ class SnapshotRestorer {
     if (outcome) co_return;
     pair.saved.reset();
     const Error error = outcome.error().in(metadata::shown(pair.path));
-    // Mutant M4603: a name that fails is skipped without a word.
-    if (MUTANT("M4603")) co_return;
+    if (MUTANT("M4603", "a restore skips a failed name silently")) co_return;
     if (done_.failures++ == 0) done_.failure = error;
     request_.on_failure(error);
     // One unreadable file must not keep the other files from being restored.
@@ -262,8 +261,7 @@ class SnapshotRestorer {
 
   Task<Result<void>> restore_link(Pair& pair) {
     const auto first = first_names_.find(pair.saved->file);
-    // Mutant M4604: each name of a file becomes a file of its own.
-    if (first == first_names_.end() || MUTANT("M4604")) {
+    if (first == first_names_.end() || MUTANT("M4604", "a restore separates hard links")) {
       // Two files of the snapshot must not stay one file.
       if (is_unchanged(pair) && !kept_.insert(pair.present->file).second) pair.present.reset();
       CO_TRY_VOID(co_await restore_file(pair));
@@ -297,8 +295,7 @@ class SnapshotRestorer {
     const auto wanted = wanted_attributes(file);
     auto found = attributes_of_new_version(file.present->image.attributes);
     found.accessed = wanted.accessed;
-    // Mutant M4602: a file with the same length and time counts as restored.
-    if (MUTANT("M4602")) found.labels = wanted.labels;
+    if (MUTANT("M4602", "a restore compares only lengths and times")) found.labels = wanted.labels;
     const auto facts = [](const metadata::EntryImage& image) {
       return std::tie(image.type, image.device, image.target, image.length, image.modified);
     };

@@ -43,8 +43,8 @@ Task<Result<bool>> RootKeyWatch::check() {
   }
   if (withdraw_ && report->withdraw) withdraw_(*report->withdraw);
   if (report->keys().counts(key_)) co_return true;
-  // Mutant M353: the gateway of an open cluster outlives its root key.
-  if (report->refused || (report->recorded.current && !MUTANT("M353")))
+  if (report->refused ||
+      (report->recorded.current && !MUTANT("M353", "a gateway outlives its root key")))
     co_return fail(Code::kDenied,
                    "the root key {} is of another cluster, or was retired; start the gateway with "
                    "the cluster's current key as --root-key",

@@ -36,12 +36,11 @@ std::optional<std::string> SecretStore::open(std::string_view id, const StoredKe
   return std::nullopt;
 }
 
-// Mutant M352: the copies for earlier root keys stay.
 Result<StoredKey> SecretStore::stored_for(const trust::RootKeys& keys, const AccessKey& key,
                                           StoredKey stored) const {
   const std::string owner = owner_of_secret(key.id, stored);
   stored.wrapped_secret.clear();
-  if (!MUTANT("M352")) stored.sealed_secrets.clear();
+  if (!MUTANT("M352", "secrets stay sealed for a retired root key")) stored.sealed_secrets.clear();
   for (const crypto::Key& root : keys.valid()) {
     if (has_root_key() && root == root_identity(root_)) {
       stored.wrapped_secret = wrap_secret(root_.secret, owner, key.secret);
@@ -78,8 +77,7 @@ Task<Result<void>> SecretStore::add(AccessKey key, StoredKey stored) {
                    trust::root_label(*own));
   CO_TRY(first, stored_for(keys, key, std::move(stored)));
   CO_TRY_VOID(co_await records_.add(kind, {key.id, text_of_key(first), {}}));
-  // Mutant M351: a key that is made during a replacement is left behind.
-  if (MUTANT("M351")) co_return Result<void>();
+  if (MUTANT("M351", "a key made during a root key change is lost")) co_return Result<void>();
   CO_TRY(now, co_await root_keys());
   if (now == keys) co_return Result<void>();
   for (int attempt = 0; attempt < kSecretWritesMax; ++attempt) {

@@ -197,8 +197,9 @@ Task<Result<void>> restore_object(RestCall& call, ListEntry entry, std::string t
     acl = std::move(kept);
   }
   CO_TRY_VOID(co_await imply_parents(call, to));
-  // Mutant M482: the file replaces the object that has its key now.
-  co_return co_await move_with_acl(call, place_in_trash(entry), to, std::move(acl), MUTANT("M482"));
+  co_return co_await move_with_acl(
+      call, place_in_trash(entry), to, std::move(acl),
+      MUTANT("M482", "a restore from the trash over REST replaces an object"));
 }
 
 Task<Result<void>> restore_entry(RestCall& call, ListEntry entry, std::string to,

@@ -97,7 +97,7 @@ Task<Result<void>> restore_version(RestCall& call) {
   CO_TRY(named, text_of(body, "version"));
   CO_TRY(version, required_version(std::move(named)));
   CO_TRY(object, required_object(call, path));
-  if (MUTANT("M481")) version.clear();  // the current version is restored
+  if (MUTANT("M481", "REST ignores the version to restore")) version.clear();
   CO_TRY_VOID(co_await copy_object(call, object, object, {.replace = true, .version = version}));
   co_return co_await call.answer({{"path", path}});
 }

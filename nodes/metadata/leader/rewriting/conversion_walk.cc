@@ -96,8 +96,7 @@ ConversionWalk::Found ConversionWalk::next_name(const metadata::Tables& tables) 
   const bool of_cluster =
       name.id == trash_ || name.id == tables.local().usage().packs() ||
       (directory == metadata::kRootDirectory && entry->name == metadata::kUsersDirectory.substr(1));
-  // Mutant M4102: a conversion leaves out the directories of its tree.
-  if (of_cluster || MUTANT("M4102")) return {};
+  if (of_cluster || MUTANT("M4102", "a conversion leaves out subdirectories")) return {};
   if (removed_from) removed_from = tables.layout(name.id).policy.value_or(*removed_from);
   levels_.push_back({name.id, removed_from});
   return {};

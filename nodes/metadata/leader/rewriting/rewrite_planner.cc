@@ -226,8 +226,8 @@ void RewritePlanner::consider(Reason reason, uint64_t id,
       return ended({.reason = reason, .sources = {id}}, tables, moment.now);
     }
     case Reason::kSlowLog:
-      // Mutant M4105: the blocks of a slow log are never joined.
-      if (auto join = planned_join(tables, candidate.file); join && !MUTANT("M4105"))
+      if (auto join = planned_join(tables, candidate.file);
+          join && !MUTANT("M4105", "the blocks of a slow log are never joined"))
         hand_over(*std::move(join), plan);
       return;
     case Reason::kInline:

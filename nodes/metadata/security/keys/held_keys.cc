@@ -51,10 +51,11 @@ void HeldKeys::take(const Result<std::string>& text) {
     std::vector<uint64_t> kept = masters();
     if (kept.empty()) kept.push_back(0);
     for (const uint64_t master : kept)
-      if (!MUTANT("M370")) keys->retain(keys_, master);
+      if (!MUTANT("M370", "a new key file drops the ring's master key from memory"))
+        keys->retain(keys_, master);
     keys_ = *std::move(keys);
     held_ = keys_.fingerprints();
-  } else if (!MUTANT("M371")) {
+  } else if (!MUTANT("M371", "a lost key file still counts as holding its keys")) {
     stored_.clear();
   }
   if (was_stored && !stores_needed())

@@ -24,7 +24,9 @@ Result<void> check_key_stays(const KeyCensus& census, const raft::MemberChange& 
     return census.holding(voter.node) == KeyHolding::kStored ||
            (holder != nullptr && holder->earlier_release);
   };
-  if (std::ranges::any_of(voters, keeps_key) || MUTANT("M375")) return {};
+  if (std::ranges::any_of(voters, keeps_key) ||
+      MUTANT("M375", "the master key's last holder may be removed"))
+    return {};
   return fail(Code::kPrecondition,
               "{} may have the last copy of master key {:016x}: no server that stays finds it in "
               "its file or command. Give them the key first; dogfs status says how",

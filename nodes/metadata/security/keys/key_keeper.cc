@@ -122,7 +122,9 @@ Result<void> KeyKeeper::admit_master(const metadata::ChangeKeyRing& change, bool
 
 // The state machine would refuse the put, too, but only when its bytes are in the log.
 Result<void> KeyKeeper::admit_plain(View view, const metadata::PutInline& put) {
-  if (put.content.empty() || !view.state.tables().ring_key(1) || MUTANT("M259")) return {};
+  if (put.content.empty() || !view.state.tables().ring_key(1) ||
+      MUTANT("M259", "refused plain inline bytes reach the log"))
+    return {};
   if (!view.current) return fail(Code::kUnavailable, "the leader is new; try again in a moment");
   if (!metadata::is_for_encrypted_directory(view.state.tables(), put)) return {};
   return metadata::plain_put_refused(put.object ? put.object->name.key : put.path);
@@ -132,7 +134,9 @@ Result<void> KeyKeeper::admit_key(View view, const metadata::KeyReference& key,
                                   std::string_view user) {
   if (key.by_customer()) return {};
   TRY(ring_key, open(view, key.ring_key));
-  if (encryption::was_granted(ring_key, key, user) || MUTANT("M260")) return {};
+  if (encryption::was_granted(ring_key, key, user) ||
+      MUTANT("M260", "a put may use another user's granted key"))
+    return {};
   return fail(Code::kDenied, "the file's key was not granted to this writer; put the file again");
 }
 

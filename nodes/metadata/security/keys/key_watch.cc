@@ -97,8 +97,9 @@ Result<KeyCensus> KeyWatch::census_for(const std::string& request) {
 }
 
 std::vector<raft::Member> KeyWatch::successors(MetadataGroup& group) const {
-  // Mutant M394: a leader that holds the master key hands over, too.
-  if (!held_.lacks_needed() && !MUTANT("M394")) return {};
+  if (!held_.lacks_needed() &&
+      !MUTANT("M394", "a leader that holds the master key hands its group over"))
+    return {};
   KeyCensus known = census();
   const raft::Core& core = group.host().core();
   std::vector<raft::Member> voters = core.configuration().voters;

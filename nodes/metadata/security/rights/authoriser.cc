@@ -62,7 +62,7 @@ Result<Subject> Authoriser::place(std::string_view path) {
     if (!metadata::parse_path(counted)) return no_key(path);
   }
   const std::string_view name = top_name(counted);
-  if (!metadata::may_be_bucket(name) && !MUTANT("M224"))
+  if (!metadata::may_be_bucket(name) && !MUTANT("M224", "a dot directory counts as a bucket"))
     return origin ? no_such_entry(path) : no_key(path);
   const std::string_view home = std::string_view(counted).substr(0, 1 + name.size());
   const auto found =
@@ -80,8 +80,8 @@ Result<Subject> Authoriser::place(std::string_view path) {
 // In a tree snapshot the bucket's current settings apply. Returns null if the bucket is gone.
 BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
   std::optional<metadata::DirectoryRow> today;
-  // Mutant M4513: the bucket policy and the ACL of then grant access.
-  if (const auto* shown = tables().store().shown_snapshot(); shown != nullptr && !MUTANT("M4513")) {
+  if (const auto* shown = tables().store().shown_snapshot();
+      shown != nullptr && !MUTANT("M4513", "an old bucket policy grants access to a snapshot")) {
     today = shown->todays_bucket(name, directory);
     if (!today) return nullptr;
   }
@@ -90,7 +90,8 @@ BucketPointer Authoriser::bucket_at(InodeId directory, std::string_view name) {
                              : tables().bucket(directory).digest;
   const auto known = parts_.buckets.find(directory);
   if (known != parts_.buckets.end() && known->second->name == name &&
-      (known->second->info.stamp == stamp || MUTANT("M225")))
+      (known->second->info.stamp == stamp ||
+       MUTANT("M225", "a cached bucket policy is never refreshed")))
     return known->second;
   if (parts_.buckets.size() >= kCachedBucketsMax) parts_.buckets.clear();
   metadata::BucketFound found{
@@ -152,7 +153,9 @@ Result<Subject> Authoriser::opened_file(metadata::FileHandle handle,
            crypto::same(opening.ticket, opening_of(handle, opening.path).ticket);
   };
   const auto row =
-      there || opened_before() || MUTANT("M226") ? tables().file(handle) : std::nullopt;
+      there || opened_before() || MUTANT("M226", "a handle needs neither its path nor a ticket")
+          ? tables().file(handle)
+          : std::nullopt;
   if (row) {
     subject.found(row->attributes);
     return subject;

@@ -49,7 +49,7 @@ Result<void> require_deletions(Authoriser& authoriser, const Subject& top, Inode
                                const KeyVisitor& also) {
   const metadata::Tables& tables = authoriser.tables();
   TRY_VOID(authoriser.require_listing(top));
-  if (MUTANT("M227")) return {};
+  if (MUTANT("M227", "only a tree's top directory is authorised")) return {};
   if (tables.use(id).entries > metadata::kPreconditionTreeEntriesMax)
     return file_by_file(top.path, "it has too many entries to judge in one step");
   authoriser.look(top.path, true);
@@ -126,7 +126,8 @@ Result<void> require_creation(Authoriser& authoriser, Subject& target, const Cre
 Result<void> require_copy(Authoriser& authoriser, Subject& source, Subject& target,
                           bool if_absent) {
   authoriser.look_up(source);
-  if (!MUTANT("M228")) TRY_VOID(authoriser.require("s3:GetObject", source));
+  if (!MUTANT("M228", "a copy needs no right to read its source"))
+    TRY_VOID(authoriser.require("s3:GetObject", source));
   metadata::Labels labels = source.attributes.labels;
   if (has_tags(labels)) TRY_VOID(authoriser.require("s3:GetObjectTagging", source));
   // Lock labels of the source would be taken as a request to lock the copy.

@@ -87,8 +87,8 @@ Result<void> Gatekeeper::identify(Principal& principal) {
   if (trust == nullptr || trust->state().authorities.empty() || principal.pinned || server)
     return {};
   const KnownUser* user = principal.key ? users_.find(*principal.key) : nullptr;
-  // Mutant M520: a group judges a user by rows whose change it waits for.
-  if (principal.key && has_pending_rights(state_.tables(), user) && !MUTANT("M520"))
+  if (principal.key && has_pending_rights(state_.tables(), user) &&
+      !MUTANT("M520", "a group authorises by locked user rows"))
     return fail(rights_are_pending());
   // The root group's UserDirectory has already checked the list of disabled users.
   if (user != nullptr &&
@@ -127,8 +127,8 @@ Result<Authoriser> Gatekeeper::authoriser_of(const metadata::StateMachine& view,
                          .now = env_.wall_now().seconds(),
                          .as_root = asker.root},
                         peer.address.host, clearance);
-  // Mutant M512: every user may act as root.
-  if (asker.root && !MUTANT("M512")) TRY_VOID(authoriser.require_own("admin:SharedMount", ""));
+  if (asker.root && !MUTANT("M512", "every user may share a mount"))
+    TRY_VOID(authoriser.require_own("admin:SharedMount", ""));
   return authoriser;
 }
 
@@ -184,7 +184,8 @@ bool Gatekeeper::was_answered(const metadata::Command& command) const {
 
 Result<void> Gatekeeper::clear_session(const Principal& principal, metadata::Command& command) {
   if (principal.role == Role::kUnchecked) return {};
-  const bool has_role = roles_of(command.operation).has(principal.role) || MUTANT("M234");
+  const bool has_role = roles_of(command.operation).has(principal.role) ||
+                        MUTANT("M234", "any role may run any operation");
   if (!has_role ||
       (principal.role == Role::kChunk && !is_upkeep(state_.tables(), principal, command.operation)))
     return not_for(principal, metadata::operation_name(command.operation));

@@ -35,7 +35,8 @@ std::unexpected<Error> closed_label(std::string_view name) {
 Result<void> make_users_own(const Authoriser& authoriser, metadata::InodeAttributes& attributes) {
   const auto lock = std::ranges::find_if(attributes.labels, metadata::is_lock_label);
   if (lock != attributes.labels.end()) return closed_label(lock->name);
-  if (!MUTANT("M229")) std::erase_if(attributes.labels, is_closed_label);
+  if (!MUTANT("M229", "users write the labels of S3"))
+    std::erase_if(attributes.labels, is_closed_label);
   if (authoriser.as_root()) return {};
   attributes.owner.clear();
   if (std::ranges::count(authoriser.user().asker.groups, attributes.group) == 0)
@@ -48,7 +49,7 @@ Result<void> clear_new_file(Authoriser& authoriser, const std::string& path,
                             const std::optional<metadata::KeyReference>& key = {}) {
   TRY(target, authoriser.file(path));
   TRY_VOID(make_users_own(authoriser, attributes));
-  if (!MUTANT("M230"))
+  if (!MUTANT("M230", "a put needs no right"))
     TRY_VOID(require_creation(authoriser, target,
                               {.labels = attributes.labels,
                                .if_absent = if_absent,
@@ -68,8 +69,8 @@ Result<void> require_rewrite(Authoriser& authoriser, Subject& file) {
 Result<void> require_write(Authoriser& authoriser, const metadata::InodeName& name) {
   TRY(file, authoriser.opened_file(name.file, name.opening));
   authoriser.look(name.opening.path);
-  // Mutant M513: a user who may only read writes in place.
-  if (MUTANT("M513")) return authoriser.require("s3:GetObject", file);
+  if (MUTANT("M513", "a user who may only read writes in place"))
+    return authoriser.require("s3:GetObject", file);
   return require_rewrite(authoriser, file);
 }
 
@@ -211,7 +212,9 @@ Result<void> clear(Authoriser& authoriser, metadata::Remove& operation) {
     file.version = find_label(file.attributes.labels, LabelKind::kXattr, metadata::kVersionLabel)
                        .value_or(std::string(metadata::kNullVersion));
   }
-  return MUTANT("M231") ? Result<void>() : authoriser.require("s3:DeleteObject", file);
+  return MUTANT("M231", "the removal of a file needs no right")
+             ? Result<void>()
+             : authoriser.require("s3:DeleteObject", file);
 }
 
 Result<void> clear(Authoriser& authoriser, metadata::Truncate& operation) {

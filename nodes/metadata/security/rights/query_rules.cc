@@ -73,7 +73,8 @@ Result<void> require_sight(Authoriser& authoriser, const std::string& path) {
 
 QueryResponse answer_to(Authoriser& authoriser, const metadata::StatQuery& query,
                         const Answerer& answer) {
-  if (!MUTANT("M232")) TRY_VOID(require_sight(authoriser, query.path));
+  if (!MUTANT("M232", "stat and list need no right"))
+    TRY_VOID(require_sight(authoriser, query.path));
   auto found = answer();
   if (found) hide_labels(authoriser, query.path, std::get<metadata::Attributes>(*found));
   return found;
@@ -163,7 +164,8 @@ QueryResponse answer_to(Authoriser& authoriser, const metadata::LocateQuery& que
   TRY(file, query.path.empty() ? authoriser.opened_file(query.file, query.opening)
                                : authoriser.file(query.path));
   const bool assumes_file = authoriser.allows_if_present("s3:GetObject", file);
-  if (!assumes_file && !MUTANT("M233")) TRY_VOID(authoriser.require("s3:GetObject", file));
+  if (!assumes_file && !MUTANT("M233", "the location of a file needs no right"))
+    TRY_VOID(authoriser.require("s3:GetObject", file));
   auto found = answer();
   // Only a user who may list the key learns that the file is missing.
   if (!found && assumes_file) TRY_VOID(authoriser.require("s3:GetObject", file));

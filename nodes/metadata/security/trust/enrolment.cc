@@ -55,19 +55,19 @@ bool Enrolment::is_only_member(NodeId node, StoreId store) const {
 
 // Metadata servers that still have a confirmed key, though an operator removed them or a forced
 // recovery gave them up. A key that is only issued belongs to a server about to be added again.
-// Mutant M363: only removals by an operator count.
 std::vector<NodeId> Enrolment::removed_with_keys(const trust::State& state) const {
   std::vector<NodeId> removed;
   for (const auto& [id, node] : group_.state().cluster_map().nodes())
     if (node.kind == placement::NodeKind::kMetadata && !is_member(node) &&
         state.key_of(id) != nullptr &&
-        (node.state == placement::NodeState::kDraining || !MUTANT("M363")))
+        (node.state == placement::NodeState::kDraining ||
+         !MUTANT("M363", "a forced recovery leaves the keys of lost servers valid")))
       removed.push_back(id);
   return removed;
 }
 
 void Enrolment::revoke_removed(trust::State& state) const {
-  if (MUTANT("M215")) return;  // mutant: removal does not revoke
+  if (MUTANT("M215")) return;
   for (const NodeId node : removed_with_keys(state)) trust::revoke_node(state, node);
 }
 

@@ -27,9 +27,9 @@ Result<void> check_said_node(const rpc::Peer& peer, NodeId node) {
               node);
 }
 
-// Mutant M212: a chunk server reports for any node.
 bool is_held_to_its_key(const trust::Principal& server) {
-  return server.role == trust::Role::kChunk && !MUTANT("M212");
+  return server.role == trust::Role::kChunk &&
+         !MUTANT("M212", "a chunk server reports for any node");
 }
 
 }  // namespace
@@ -131,9 +131,9 @@ Task<Result<void>> TrustBook::renew_after_lost_disk(proto::RegisterRequest reque
     return std::ranges::none_of(
         request.starts, [&](const auto& start) { return start.directory == before.directory; });
   };
-  // Mutant M362: the key on that disk stays valid.
   if (!request.replace_lost || known == nullptr || state().key_of(node) == nullptr ||
-      std::ranges::none_of(known->starts, is_left_out) || MUTANT("M362"))
+      std::ranges::none_of(known->starts, is_left_out) ||
+      MUTANT("M362", "a discarded disk's key stays valid"))
     co_return Result<void>();
   co_return co_await change([node](trust::State& next) {
     if (const auto* const key = next.key_of(node)) next.servers.at(key->first).renew = true;
@@ -142,8 +142,8 @@ Task<Result<void>> TrustBook::renew_after_lost_disk(proto::RegisterRequest reque
 }
 
 Task<Result<void>> TrustBook::revoke(NodeId node) {
-  // Mutant M215: removal does not revoke.
-  if (state().authorities.empty() || MUTANT("M215")) co_return Result<void>();
+  if (state().authorities.empty() || MUTANT("M215", "a removed server's key stays valid"))
+    co_return Result<void>();
   co_return co_await change([node](trust::State& next) {
     trust::revoke_node(next, node);
     return Result<void>();

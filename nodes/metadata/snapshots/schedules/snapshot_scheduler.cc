@@ -31,8 +31,8 @@ struct ScheduledSeries {
 std::map<std::string, ScheduledSeries> scheduled_series(const metadata::Tables& tables) {
   std::map<std::string, ScheduledSeries> by_path;
   for (const auto& [number, record] : tables.local().snapshots().records) {
-    // Mutant M4605: retention also deletes the snapshots that people have taken.
-    const bool counts = record.origin == metadata::SnapshotOrigin::kSchedule || MUTANT("M4605");
+    const bool counts = record.origin == metadata::SnapshotOrigin::kSchedule ||
+                        MUTANT("M4605", "retention deletes manual snapshots");
     if (!counts || !record.directory) continue;
     ScheduledSeries& series = by_path[record.path];
     series.numbers.push_back(number);
@@ -67,8 +67,7 @@ Task<> SnapshotScheduler::turn(Term /*term*/) {
     if (retry_at_.contains(schedule.name) ||
         !is_snapshot_due(schedule, schedule.succeeded, group_.time()))
       continue;
-    // Mutant M4606: a schedule stops after its first failure.
-    if (!schedule.failure.empty() && MUTANT("M4606")) continue;
+    if (!schedule.failure.empty() && MUTANT("M4606", "a schedule stops after a failure")) continue;
     co_await take(schedule);
     if (!in_term()) co_return;
   }

@@ -200,19 +200,10 @@ BackgroundCosts count_background_costs(uint64_t blocks) {
 
 std::vector<Mutant> backlog_mutants() {
   return {
-      {"M4000", "one turn reads all new garbage", {Oracle::kBackground}, "drill_backlogs"},
-      {"M4001",
-       "garbage that waits is read again and again",
-       {Oracle::kBackground},
-       "drill_backlogs"},
-      {"M4002",
-       "a new leader knows only the garbage of its own term",
-       {Oracle::kSpace, Oracle::kLiveness},
-       "drill_backlogs"},
-      {"M4003",
-       "repair ignores the changed row of a sound block",
-       {Oracle::kRedundancy, Oracle::kStatus, Oracle::kRepairBound},
-       "blocks_repaired"},
+      {"M4000", {Oracle::kBackground}, "drill_backlogs"},
+      {"M4001", {Oracle::kBackground}, "drill_backlogs"},
+      {"M4002", {Oracle::kSpace, Oracle::kLiveness}, "drill_backlogs"},
+      {"M4003", {Oracle::kRedundancy, Oracle::kStatus, Oracle::kRepairBound}, "blocks_repaired"},
   };
 }
 

@@ -211,10 +211,10 @@ class AgingLoad final : public WorkloadRun {
 std::vector<Mutant> aging_mutants() {
   const std::vector<Oracle> space = {Oracle::kSpace};
   return {
-      {"M4200", "new data takes the reserve of a disk", space, "aging_full_disks"},
-      {"M4201", "the rewriter may not use the reserve", space, "aging_full_disks"},
-      {"M4202", "df shows the space that the log has recorded", space, "aging_months"},
-      {"M4203", "the ledger has only the root group's share", space, "aging_runs_with_groups"},
+      {"M4200", space, "aging_full_disks"},
+      {"M4201", space, "aging_full_disks"},
+      {"M4202", space, "aging_months"},
+      {"M4203", space, "aging_runs_with_groups"},
   };
 }
 

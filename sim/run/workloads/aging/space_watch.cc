@@ -29,10 +29,7 @@ class SpaceWatch final : public WorkloadRun {
 }  // namespace
 
 WorkloadKind space_watch_workload() {
-  const std::vector<Mutant> mutants = {{"M4204",
-                                        "noncurrent versions count as live data",
-                                        {Oracle::kSpace},
-                                        "ledgers_with_versions"}};
+  const std::vector<Mutant> mutants = {{"M4204", {Oracle::kSpace}, "ledgers_with_versions"}};
   return {.name = "the sums of space",
           .is_in = in_every_run,
           .make = make_workload<SpaceWatch>,

@@ -289,17 +289,14 @@ void redraw_with_conversions(uint64_t seed, Scenario& scenario) {
 std::vector<Mutant> rewriter_mutants() {
   constexpr const char* kJudged = "conversions_judged";
   return {
-      {"M4100", "bytes that a truncation cuts off are never freed", {Oracle::kSpace}, kJudged},
-      {"M4101", "a shared block is weakened for one of its files", {Oracle::kDurability}, kJudged},
-      {"M4102", "a conversion leaves out subdirectories", {Oracle::kRedundancy}, kJudged},
-      {"M4103", "a recoded block survives fewer losses", {Oracle::kDurability}, "blocks_recoded"},
-      {"M4104", "a move changes the version of a file", {Oracle::kLinearizability}, "pack_moves"},
-      {"M4105", "the blocks of a slow log are never joined", {Oracle::kRedundancy}, kJudged},
-      {"M5700", "a small file in blocks joins no inline file", {Oracle::kLinearizability}, kJudged},
-      {"M5701",
-       "small files are joined before their bytes are read",
-       {Oracle::kWrongBytes},
-       kJudged},
+      {"M4100", {Oracle::kSpace}, kJudged},
+      {"M4101", {Oracle::kDurability}, kJudged},
+      {"M4102", {Oracle::kRedundancy}, kJudged},
+      {"M4103", {Oracle::kDurability}, "blocks_recoded"},
+      {"M4104", {Oracle::kLinearizability}, "pack_moves"},
+      {"M4105", {Oracle::kRedundancy}, kJudged},
+      {"M5700", {Oracle::kLinearizability}, kJudged},
+      {"M5701", {Oracle::kWrongBytes}, kJudged},
   };
 }
 

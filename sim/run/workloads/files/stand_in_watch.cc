@@ -93,14 +93,8 @@ WorkloadKind stand_in_workload() {
           .verifies = "all stand-in replicas were converted",
           .draw = draw_degraded_reader,
           .floors = {{"stand_in_blocks", 135}},
-          .mutants = {{{"M4400",
-                        "a stand-in has one replica too few",
-                        {Oracle::kDurability},
-                        "stand_in_blocks"},
-                       {"M4401",
-                        "puts are refused although stand-ins are possible",
-                        {Oracle::kService},
-                        "operations.refused"}}}};
+          .mutants = {{{"M4400", {Oracle::kDurability}, "stand_in_blocks"},
+                       {"M4401", {Oracle::kService}, "operations.refused"}}}};
 }
 
 }  // namespace dogfs::sim

@@ -38,16 +38,16 @@ void redraw_as_mixed(uint64_t seed, Scenario& scenario) {
 std::vector<Mutant> mixed_mutants() {
   const std::vector<Oracle> rules = {Oracle::kFileRules};
   return {
-      {"M3000", "a copy shares blocks that are weaker than its directory", rules, "mixed_runs"},
-      {"M3001", "a mount's range copy shares weaker blocks", rules, "mixed.mount_copy_range"},
-      {"M3002", "a mount's version escapes the default retention", rules, "mixed_judged.retention"},
-      {"M3003", "a hard link changes a noncurrent version", rules, "mixed.mount_link"},
-      {"M3004", "a hard link passes a quota", rules, "mixed.mount_link"},
-      {"M3005", "PutObject resets the owner and the mode", rules, "mixed.s3_put"},
-      {"M3006", "stat reports the directory's policy", rules, "mixed_judged.stat"},
-      {"M3007", "a write in place keeps the ETag of a put", rules, "mixed_judged.etag"},
-      {"M3401", "a write in place keeps the modification time", rules, "mixed.mount_write"},
-      {"M3402", "the ETag of a written file ignores overwrites", rules, "mixed_judged.etag"},
+      {"M3000", rules, "mixed_runs"},
+      {"M3001", rules, "mixed.mount_copy_range"},
+      {"M3002", rules, "mixed_judged.retention"},
+      {"M3003", rules, "mixed.mount_link"},
+      {"M3004", rules, "mixed.mount_link"},
+      {"M3005", rules, "mixed.s3_put"},
+      {"M3006", rules, "mixed_judged.stat"},
+      {"M3007", rules, "mixed_judged.etag"},
+      {"M3401", rules, "mixed.mount_write"},
+      {"M3402", rules, "mixed_judged.etag"},
   };
 }
 

@@ -135,16 +135,13 @@ void redraw_with_restores(uint64_t seed, Scenario& scenario) {
 std::vector<Mutant> restore_mutants() {
   const std::vector<Oracle> restored{Oracle::kDurability};
   return {
-      {"M4600",
-       "a schedule without retention deletes snapshots",
-       {Oracle::kExpiry},
-       "restores_judged"},
-      {"M4601", "a clone loses its owners", restored, "restores_judged"},
-      {"M4602", "a restore compares only lengths and times", restored, "restores_judged"},
-      {"M4603", "a restore skips a failed name silently", restored, "restores_judged"},
-      {"M4604", "a restore separates hard links", restored, "restores_with_links"},
-      {"M4605", "retention deletes manual snapshots", {Oracle::kExpiry}, "restores_judged"},
-      {"M4606", "a schedule stops after a failure", {Oracle::kLiveness}, "restores_judged"},
+      {"M4600", {Oracle::kExpiry}, "restores_judged"},
+      {"M4601", restored, "restores_judged"},
+      {"M4602", restored, "restores_judged"},
+      {"M4603", restored, "restores_judged"},
+      {"M4604", restored, "restores_with_links"},
+      {"M4605", {Oracle::kExpiry}, "restores_judged"},
+      {"M4606", {Oracle::kLiveness}, "restores_judged"},
   };
 }
 

@@ -112,18 +112,9 @@ WorkloadKind slow_servers_workload() {
           .floors = {{"servers_called_slow", 94},
                      {"slow_servers_released", 83},
                      {"all_chunk_links_slow", 59}},
-          .mutants = {{{"M4402",
-                        "a chunk server ignores the reports of late shards",
-                        {Oracle::kService},
-                        "operations.done"},
-                       {"M4403",
-                        "a leader with a slow processor keeps leading",
-                        {Oracle::kService},
-                        "slow_processor"},
-                       {"M4404",
-                        "a leader hands over although all processors are slow alike",
-                        {Oracle::kFalseAlarm},
-                        "slow_leader_handovers"}}}};
+          .mutants = {{{"M4402", {Oracle::kService}, "operations.done"},
+                       {"M4403", {Oracle::kService}, "slow_processor"},
+                       {"M4404", {Oracle::kFalseAlarm}, "slow_leader_handovers"}}}};
 }
 
 }  // namespace dogfs::sim

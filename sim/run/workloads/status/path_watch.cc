@@ -95,10 +95,7 @@ WorkloadKind paths_workload() {
           .make = make_workload<PathWatch>,
           .figures = {"black_holes_named"},
           .floors = {{"black_holes_named", 8}},
-          .mutants = {{{"M6607",
-                        "probes are small, so a port that drops large packets stays healthy",
-                        {Oracle::kDataPath},
-                        "mtu.effect"}}}};
+          .mutants = {{{"M6607", {Oracle::kDataPath}, "mtu.effect"}}}};
 }
 
 }  // namespace dogfs::sim

@@ -21,19 +21,11 @@ constexpr int kIntruders = 2;
 constexpr Duration kRevokeEvery = 1s;
 
 std::vector<Mutant> revocation_mutants() {
-  constexpr std::pair<std::string_view, std::string_view> kBugs[] = {
-      {"M5300", "a cached verdict outlives the settings of its bucket"},
-      {"M5301", "a cached verdict serves every key of its bucket"},
-      {"M5302", "a cached verdict outlives a condition on the time"},
-      {"M5303", "a cached verdict outlives the object's ACL"},
-      {"M5304", "a cached verdict outlives the object's tag"},
-      {"M5305", "cached verdicts outlive the change of a policy"},
-      {"M5306", "cached verdicts outlive the change of a group"},
-      {"M5307", "a directory stays open after its mode was changed"},
-  };
+  constexpr std::string_view kBugs[] = {"M5300", "M5301", "M5302", "M5303",
+                                        "M5304", "M5305", "M5306", "M5307"};
   std::vector<Mutant> all;
-  for (const auto& [id, what] : kBugs)
-    all.push_back({id, what, {Oracle::kRights}, "admitted.revocable_right"});
+  for (const std::string_view id : kBugs)
+    all.push_back({id, {Oracle::kRights}, "admitted.revocable_right"});
   return all;
 }
 
